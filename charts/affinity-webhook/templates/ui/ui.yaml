@@ -49,6 +49,16 @@ spec:
             - --certificate-authority=/ca/ca.crt
             - --cache-dir=/cache
             {{- include "affinity-webhook.rules" . | nindent 12 }}
+            {{- /* The server turns a setting off if its flag is absent, but affinityctl would assume the chart's default. */}}
+            {{- if not .Values.platformNamespaces.all }}
+            - --platform-all=off
+            {{- end }}
+            {{- if not (include "affinity-webhook.injectsByPlatform" .) }}
+            - --platform-inject=false
+            {{- end }}
+            {{- if not (include "affinity-webhook.reservedNodesMode" .) }}
+            - --reserved-nodes=off
+            {{- end }}
             {{- range .Values.ui.hosts }}
             - --host={{ . }}
             {{- end }}

@@ -214,8 +214,6 @@ func (c *comparison) comparePresent(namespace string, workloads []inventory.Obje
 func (c *comparison) serveUI() func(target string) string {
 	src := source.New()
 	src.Files = []string{c.file}
-	src.Rules.Tenants = state.FromTenants
-	src.Rules.Scope = policy.Scope{Excluded: []string{"kube-system"}, PlatformMode: policy.Deny}
 	if err := src.LoadSnapshotSettings(); err != nil {
 		c.t.Fatal(err)
 	}

@@ -24,22 +24,12 @@ import (
 // Update is the -update flag, which rewrites golden files.
 var Update = flag.Bool("update", false, "rewrite the golden files")
 
-// Invoke runs affinityctl in the test process. Most snapshots in the tests lack the server's settings, so it leaves
-// out the warning about that, and a test can require that there is no other.
+// Invoke runs affinityctl in the test process.
 func Invoke(t testing.TB, stdin string, args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	code, stdout, stderr = InvokeVerbatim(t, stdin, args...)
-	if strings.HasPrefix(stderr, "warning: the snapshot lacks the server's settings") {
-		_, stderr, _ = strings.Cut(stderr, "\n")
-	}
-	return code, stdout, stderr
-}
-
-// InvokeVerbatim is like Invoke, but returns all of standard error.
-func InvokeVerbatim(t testing.TB, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := root.New()
+	applyAssumedFlags(t, cmd, args)
 	cmd.SetArgs(args)
 	cmd.SetIn(strings.NewReader(stdin))
 	cmd.SetOut(&out)

@@ -15,6 +15,7 @@ func InvokeOnTerminal(t testing.TB, columns int, args ...string) (code int, stdo
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := root.New()
+	applyAssumedFlags(t, cmd, args)
 	cmd.SetArgs(args)
 	cmd.SetIn(strings.NewReader(""))
 	cmd.SetOut(&output.Terminal{Writer: &out, Columns: columns})

@@ -13,6 +13,7 @@ import (
 
 func TestAdopt_NextStep(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	namespace := func(labels string) {
@@ -45,6 +46,7 @@ func TestAdopt_NextStep(t *testing.T) {
 
 func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
 	for _, tt := range []struct {
 		name, world, forbidden string
@@ -76,6 +78,7 @@ func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 
 func TestAdopt_RunningReleases(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		fixed = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
 		"spec":{"instances":1,"affinity":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}`
@@ -127,6 +130,7 @@ func TestAdopt_RunningReleases(t *testing.T) {
 // The stand-in API server rejects writes, so --apply would fail if it took a step.
 func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	database := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", clitest.MountsData, "n2")
 	for _, tt := range []struct{ name, labels, forbidden string }{
 		{"not governed", "", ""},
@@ -146,6 +150,7 @@ func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 
 func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	for _, labels := range []string{"", "affinity.cozystack.io/enforce: warn", clitest.Denying, clitest.Injecting} {
 		world := clitest.TwoZones(labels, "affinity.cozystack.io/default-class: dc3", clitest.Class("dc3", "nodeSelector: {zone: dc3}"), clitest.StatefulSet("", "", "", "n2"))
 		cluster := apiserver.New(t, world)
@@ -173,6 +178,7 @@ func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 
 func TestAdopt_LocalVolumeWithUnreadNodes(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	local := strings.Replace(clitest.VolumeIn("n2"), "key: zone", "key: kubernetes.io/hostname", 1)
 	cluster := clitest.ServeWithStorage(t, clitest.TwoZones("", "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", "", clitest.MountsData, "n2"), local))
 	cluster.Forbid("nodes")
@@ -185,6 +191,7 @@ func TestAdopt_LocalVolumeWithUnreadNodes(t *testing.T) {
 
 func TestAdopt_Inject(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	workload := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", "", "n2")
 	for _, tt := range []struct {
 		labels, flag string
@@ -207,6 +214,7 @@ func TestAdopt_Inject(t *testing.T) {
 
 func TestAdopt_UndoInjection(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const pinned = "nodeSelector: {zone: dc1}"
 	for _, tt := range []struct {
 		labels, template string

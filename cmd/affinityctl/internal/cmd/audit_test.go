@@ -11,6 +11,7 @@ import (
 
 func TestAudit_Golden(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -37,6 +38,7 @@ func TestAudit_Golden(t *testing.T) {
 // could not be recreated.
 func TestAudit_MissingPods(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", clitest.Serve(t, "testdata/world/adopted.yaml").Kubeconfig(t, "late"))
 	if code != 1 || errs != "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
@@ -132,6 +134,8 @@ const restrictedTenant = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClas
 
 func TestAudit_TenantCannotHidePod(t *testing.T) {
 	t.Parallel()
+	published := clitest.DefaultSettings()
+	published.ReadableKinds[""] = []string{"nodes"}
 	var labels strings.Builder
 	for i := range 17_000 {
 		fmt.Fprintf(&labels, "l%d: a, ", i)
@@ -142,6 +146,7 @@ func TestAudit_TenantCannotHidePod(t *testing.T) {
 		{"by a forged class label", "labels: {apps.cozystack.io/affinity-class: none}", "--placed"},
 	} {
 		cluster := apiserver.New(t, restrictedTenant+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
+		cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))
 		if code, out, errs := clitest.Invoke(t, "", "audit", tt.flags, "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "hidden") {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
 		}
@@ -185,6 +190,7 @@ func TestPolicyReport_UnreadNodes(t *testing.T) {
 // namespace.
 func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+clitest.ImportersExemption+`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {targetNamespace: far},
   metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}}
 ---
@@ -198,6 +204,7 @@ func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 
 func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	for _, tt := range []struct {
 		name, exemption          string
 		allowed, denied, unknown int
@@ -219,6 +226,7 @@ func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 
 func TestAudit_StandaloneWorkloadsWithMissingPods(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	// The StatefulSet shrinking has more Pods than it wants, which is not a finding.
 	const want = `any(.releases[].workloads[]?; .name == "alone" and .missing == 1)

@@ -35,6 +35,7 @@ func TestClasses_Golden(t *testing.T) {
 
 func TestClasses_NamespaceView(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	code, out, errs := clitest.Invoke(t, "", "classes", "-n", "tenant-acme", "--kubeconfig", kubeconfig)
@@ -126,6 +127,7 @@ const reserved = `
 // An exclusive class is allowed only where a list of allowed classes names it. A tenant gets no RBAC errors.
 func TestClasses_ReservePreferSpreadAndEnforcement(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := apiserver.New(t, reserved)
 	var transcript strings.Builder
 	run := func(line string) {
@@ -146,6 +148,7 @@ func TestClasses_ReservePreferSpreadAndEnforcement(t *testing.T) {
 
 func TestClasses_CountsWorkloadsWithoutFlux(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		named = "annotations: {affinity.cozystack.io/class: dc1}"
 		owned = "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: u, controller: true}]"

@@ -9,6 +9,7 @@ import (
 )
 
 func TestCommands_PreviewClusterWideSettings(t *testing.T) {
+	clitest.AssumeLabelledOnly(t)
 	const (
 		general = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: general, annotations: {affinity.cozystack.io/is-default-class: "true"}}, spec: {nodeSelector: {zone: dc1}}}`
 		all     = " --platform-all=warn --platform-inject"
@@ -60,7 +61,7 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 		{running, "status --snapshot -" + all, 0, "(OutsideClass) it was admitted without the current constraints of its class fix: apply the settings first"},
 		{tolerant, "why deployment/web -n shop --snapshot - --reserved-nodes=deny", 1, "the cluster reserves nodes in every namespace"},
 		{running, "why pod/web -n shop --snapshot - --reserved-nodes=deny", 0, "so only reservedNodes applies to it"},
-		{tolerant, "why deployment/web -n shop --snapshot -", 0, "settings for the whole cluster were not read"},
+		{tolerant, "why deployment/web -n shop --snapshot -", 0, "namespace shop is not governed, so classes are not enforced there"},
 		{running, "status --snapshot - --platform-all=warn", 0, "Pods do not get it where injection is off: shop"},
 		{helper(""), "status --snapshot - --reserved-nodes=warn" + all, 0, "create an AffinityExemption"},
 		{elsewhere, "check -f -", 0, ""},

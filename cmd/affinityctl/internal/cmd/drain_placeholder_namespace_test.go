@@ -27,6 +27,7 @@ func gpuUser(name, labels, annotations string) string {
 
 // The search skips the namespaces that are certain to be denied. It must not skip one that admission would accept.
 func TestPlaceholder_SuggestsFirstUsableNamespace(t *testing.T) {
+	clitest.AssumeLabelledOnly(t)
 	const warning, reservedNodes = "affinity.cozystack.io/enforce: warn", "--reserved-nodes=deny"
 	for name, test := range map[string]struct {
 		labels, annotations, flag, want string

@@ -76,6 +76,7 @@ func invokeJSON[Report any](t *testing.T, snapshot string, args ...string) (*Rep
 // Both commands must predict the same replacement.
 func TestReplacement_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		old        = "labels: {controller-revision-hash: old}"
 		rolling    = "currentRevision: old, updateRevision: new"
@@ -175,6 +176,7 @@ func TestReplacement_OwnerFromCluster(t *testing.T) {
 
 func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const gpu = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {zone: a}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}` + "\n---\n"
 	pod := "nodeSelector: {zone: a}, tolerations: [{key: gpu, operator: Exists}], " + cpu("1")
 	plain := threeNodes + namespace("shop", "", "") + running("ReplicaSet", "", pod) + controller("ReplicaSet", pod, "", "")

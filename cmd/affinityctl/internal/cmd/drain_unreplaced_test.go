@@ -41,6 +41,7 @@ func deployment(replicas int) string {
 
 func TestUnreplaced_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		fails, ends = "fails", "ends"
 		disrupted   = "onPodConditions: [{type: DisruptionTarget}]"

@@ -17,6 +17,7 @@ var failingLine = regexp.MustCompile(`(?i)fails|is blocked|uncertain|could not|c
 // Each command that predicts an action gets input that passes, input that fails, and input that it cannot decide.
 func TestPredictions_FirstLineGivesExitStatus(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	file := func(documents ...string) string {
 		return clitest.WriteFile(t, "---\n"+strings.Join(documents, "\n---\n"))
 	}

@@ -11,6 +11,7 @@ import (
 
 func TestExportVAP_Namespaces(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	config := cluster.Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -36,6 +37,7 @@ func TestExportVAP_Namespaces(t *testing.T) {
 
 func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"reserved"},
 		"spec":{"nodeSelector":{"pool":"r"},"exclusive":{"taints":[{"key":"reserved","effect":"NoSchedule"}]}}}`))

@@ -30,6 +30,7 @@ func outcome(c *compare.Change) string {
 
 func TestImpact_Predictions(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	var (
 		free      = clitest.StatefulSet("", "", "", "n2")
 		injected  = clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", "", "n1"))

@@ -147,12 +147,13 @@ func TestImpact_AutoscalerMinimum(t *testing.T) {
 }
 
 func TestImpact_OperatorResources(t *testing.T) {
+	published := clitest.SettingsConfigMap(t, clitest.DefaultSettings()) // without the policy that rejects unlisted kinds
 	const namesDC2 = "annotations: {affinity.cozystack.io/class: dc2}"
 	unlisted := func(metadata, spec string) string {
 		return clitest.Object("db.example.com/v1", "Database", "main", metadata, "spec: {"+spec+"}")
 	}
 	owning := func(owner, podSpec string) string {
-		return smallCluster("", owner, databaseSet(clitest.OwnedBy("db.example.com/v1", "Database", "main"), 1, podSpec), databasePod(podSpec))
+		return smallCluster("", published, owner, databaseSet(clitest.OwnedBy("db.example.com/v1", "Database", "main"), 1, podSpec), databasePod(podSpec))
 	}
 	world := owning(unlisted("", "size: 1"), requestsOneCPU)
 	filler := "{apiVersion: v1, kind: Pod, metadata: {name: filler, namespace: other}, spec: {nodeName: n2, containers: [{name: a, resources: {requests: {cpu: 4}}}]}}"

@@ -57,6 +57,7 @@ func appliedDB(metadata, podSpec string) string {
 }
 
 func TestImpact_OmittedFields(t *testing.T) {
+	clitest.AssumeLabelledOnly(t)
 	const selector, account = "'f:nodeSelector': {}", "'f:serviceAccountName': {}"
 	manager := func(name, operation, fields string) string {
 		return fmt.Sprintf("{manager: %s, operation: %s, apiVersion: apps/v1, fieldsType: FieldsV1, fieldsV1: {'f:spec': {'f:template': {'f:spec': {%s}}}}}", name, operation, fields)

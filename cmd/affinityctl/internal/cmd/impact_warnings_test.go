@@ -4,11 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 )
 
 func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const cluster = `AffinityClass/a: {spec: {nodeSelector: {pool: a}}}, AffinityClass/b: {spec: {nodeSelector: {pool: a}}},
   Node/a-1: {metadata: {labels: {pool: a, kubernetes.io/arch: amd64}}},
   Namespace/shop: {metadata: {labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: 'true'}}}`

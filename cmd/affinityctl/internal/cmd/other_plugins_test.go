@@ -23,6 +23,7 @@ func currentStatefulSet(template, pod, node string) string {
 
 func TestOtherPlugins_EveryViewNamesConstraint(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		selector   = "nodeSelector: {zone: dc1}"
 		affinity   = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [dc1]}]}]}}}"
@@ -74,6 +75,7 @@ func TestOtherPlugins_AnnotationIsUnknown(t *testing.T) {
 
 func TestOtherPlugins_ImpactOfClearingAnnotation(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	for labels, want := range map[string]int{clitest.Denying: 1, clitest.Injecting: 0} {
 		world := clitest.TwoZones(labels, defaultsToDC1+", openshift.io/node-selector: zone=dc1", currentStatefulSet("", "nodeSelector: {zone: dc1}", "n1"))
 		change, _, _ := strings.Cut(strings.Replace(world, "zone=dc1", "''", 1), "\n---\n")

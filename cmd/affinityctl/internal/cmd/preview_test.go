@@ -204,6 +204,7 @@ func TestPreview_Kinds(t *testing.T) {
 
 func TestPreview_IncompleteSnapshot(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		node      = "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
 		selecting = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}, namespaceSelector: {matchLabels: {team: a}}}]}}"

@@ -36,7 +36,7 @@ func TestReports_PrintSharedCauseOnceAndHideNoOther(t *testing.T) {
 	t.Parallel()
 	snapshot := misspelledClasses(append(strings.Fields(strings.Repeat("genral ", 25)), "zzz"))
 	for _, command := range []string{"status", "audit", "workloads"} {
-		_, out, errs := clitest.InvokeVerbatim(t, snapshot, command, "--snapshot", "-")
+		_, out, errs := clitest.Invoke(t, snapshot, command, "--snapshot", "-")
 		lines := strings.Split(out, "\n")
 		if len(lines) < 6 || !strings.Contains(strings.Join(lines[:6], "\n"), `"genral" not found`) {
 			t.Fatalf("%s does not start with the main cause:\n%s%s", command, out, errs)
@@ -62,7 +62,7 @@ func TestStatus_LimitsCausesAfterGrouping(t *testing.T) {
 		classes = append(classes, "absent-"+string(letter), "absent-"+string(letter))
 	}
 
-	_, out, _ := clitest.InvokeVerbatim(t, misspelledClasses(classes), "status", "--snapshot", "-")
+	_, out, _ := clitest.Invoke(t, misspelledClasses(classes), "status", "--snapshot", "-")
 	if strings.Count(out, "Problem: 2 workloads would be denied") != 20 || !strings.Contains(out, "and 4 more about workloads") {
 		t.Errorf("want 20 of the 22 causes, and a count of the other workloads:\n%s", out)
 	}

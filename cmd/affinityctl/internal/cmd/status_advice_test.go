@@ -42,6 +42,7 @@ func describeFix(reason any, advice advise.Advice) string {
 
 func TestStatus_ChoosesFix(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	database, secondPod := clitest.StatefulSet("", "", "", "n2"), clitest.Object("v1", "Pod", "db-1", clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: n2}")
 	inject := func(objects ...string) string { return clitest.TwoZones(clitest.Injecting, defaultDC1, objects...) }
 	tainted := func(key string, objects ...string) string {

@@ -10,6 +10,7 @@ import (
 
 func TestStatus_ReleaseWithoutClass(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const tenant = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: a, namespace: tenant-root}, spec: {defaultAffinityClass: dc1}}"
 	classless := clitest.Object("helm.toolkit.fluxcd.io/v2", "HelmRelease", "app", "", "spec: {}")
 	member := clitest.StatefulSet(clitest.InRelease, "", "", "n1")

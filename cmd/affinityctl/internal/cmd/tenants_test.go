@@ -28,6 +28,7 @@ const namespaces = `
 
 func TestTenants_ShowsAnnotationsAndEnforcement(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := apiserver.New(t, namespaces)
 	for _, golden := range []string{"tenants.golden", "tenants-without-namespaces.golden"} {
 		code, out, errs := clitest.Invoke(t, "", "tenants", "--kubeconfig", cluster.Kubeconfig(t, ""))
@@ -53,6 +54,7 @@ func annotatedNamespace(name, labels, annotations string) string {
 
 func TestTenants_ParentsComeFirst(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	objects := []string{annotatedNamespace("apps", clitest.Injecting, ""), annotatedNamespace("tenant-root", clitest.Injecting, "")}
 	for name, parent := range map[string]string{"a": "tenant-root", "b": "tenant-a", "c": "tenant-a-b", "a1": "tenant-root", "z": "tenant-gone"} {
 		objects = append(objects, "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: "+name+", namespace: "+parent+"}}")
@@ -72,6 +74,7 @@ func TestTenants_ParentsComeFirst(t *testing.T) {
 
 func TestTenants_AdvisesAdoptOnlyWhereItHelps(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const warning, allowed, byDefault = "affinity.cozystack.io/enforce: warn", "affinity.cozystack.io/allowed-classes: dc1", "affinity.cozystack.io/default-class: dc1"
 	snapshot := clitest.TwoZones(warning, allowed,
 		annotatedNamespace("with-default", warning, byDefault), annotatedNamespace("ungoverned", "", byDefault), annotatedNamespace("enforced", clitest.Denying, allowed),

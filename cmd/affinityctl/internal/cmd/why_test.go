@@ -22,6 +22,7 @@ func hasVerdict(verdict review.Kind, reason review.Reason) string {
 
 func TestWhy_Golden(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -52,6 +53,7 @@ func TestWhy_Golden(t *testing.T) {
 // An object without a Pod template is explained through the workloads that belong to it.
 func TestWhy_Descendants(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	for _, object := range []string{
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"db","namespace":"late","uid":"cluster-db","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"instances":2}}`,
@@ -142,6 +144,7 @@ func TestWhy_InvalidInput(t *testing.T) {
 
 func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"bare","namespace":"shop","labels":{"helm.toolkit.fluxcd.io/name":"web"}}}`))
@@ -164,6 +167,7 @@ func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 
 func TestWhy_UnreadableExemptions(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Forbid("affinityexemptions")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
@@ -225,6 +229,7 @@ func TestWhy_Machine(t *testing.T) {
 
 func TestWhy_ModeResolvesValuesFrom(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const unread = "the classes named by releases"
 	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
 		cluster := clitest.Serve(t, "testdata/world/running.yaml")

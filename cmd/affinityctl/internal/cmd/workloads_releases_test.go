@@ -37,12 +37,14 @@ func TestReleases_UnknownVerdict(t *testing.T) {
 
 func TestReleases_AdmittedViolations(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	audited := strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1)
 	clitest.ExpectJSON(t, audited, 0, `[.releases[].spared] == [2]`, "releases", "--snapshot", "-")
 }
 
 func TestReleases_PlainWorkloads(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const (
 		helmLabels = "labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: chart}"
 		deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: shop, %s}, spec: {replicas: %d, template: {spec: {containers: [{name: c}]}}}}\n---\n"

@@ -18,7 +18,7 @@ import (
 const OverrideAnnotation = "override"
 
 // ruleFlags returns a new set of the flags that override the server's settings. They have the values of published,
-// or their defaults if it is nil.
+// unless it is nil.
 func ruleFlags(published *settings.Settings) *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	rules := &state.Options{}
@@ -50,8 +50,7 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
 
 	// A command uses the settings if it has one of the flags whose default they supply.
-	usesRules := flags.Lookup("tenant-source") != nil
-	usesSettings := usesRules || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
+	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
 	if !usesSettings {
 		return nil
 	}
@@ -62,9 +61,6 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 		if err := src.LoadSnapshotSettings(); err != nil {
 			return err
 		}
-		if usesRules {
-			src.WarnOfAssumedSettings()
-		}
 	case connectsAsUser(flags):
 		if err := src.LoadSettings(cmd.Context()); err != nil {
 			return err
@@ -74,18 +70,26 @@ func (f *Flags) loadSettings(cmd *cobra.Command) error {
 		return nil
 	}
 
-	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
-		flag := flags.Lookup(server.Name)
-		if flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
-			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
-		}
-	})
+	f.WarnOfOverrides(flags)
 
 	// Unless the user has chosen a namespace, use the one that the server publishes.
 	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {
 		return flag.Value.Set(cmp.Or(f.Settings.Namespace, flag.DefValue))
 	}
 	return nil
+}
+
+// WarnOfOverrides warns about each flag that contradicts the server's settings, if those were read.
+func (f *Flags) WarnOfOverrides(flags *pflag.FlagSet) {
+	if f.Settings == nil {
+		return
+	}
+	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
+		flag := flags.Lookup(server.Name)
+		if flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
+			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
+		}
+	})
 }
 
 // connectsAsUser reports whether a command with these flags reads a cluster with the user's own

@@ -113,6 +113,7 @@ var (
 
 func TestConventions_Output(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const columns = 80
 	for name, tt := range commandLines {
 		t.Run(name, func(t *testing.T) {

@@ -27,6 +27,7 @@ const acmeNamespaceAffinity = `{"apiVersion":"cozystack.io/v1alpha1","kind":"Nam
 
 func TestNamespaceAffinity_ServesNamespaceUsers(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	for _, tt := range []struct {
 		command                string
 		unpublished, published int // exit statuses without and with the NamespaceAffinity
@@ -101,6 +102,7 @@ func TestNamespaceAffinity_KeepsAllowedNodes(t *testing.T) {
 // would weaken the mode.
 func TestServerRules_StricterServerIsReported(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
 	ofAll := []string{"audit -A", "audit -A --placed", "releases", "export vap -A", "impact -f " + clitest.WriteFile(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {
@@ -131,6 +133,7 @@ func TestServerRules_StricterServerIsReported(t *testing.T) {
 
 func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	const closed = `{apiVersion: v1, kind: Namespace, metadata: {name: tenant-lost, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}}
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: tenant-lost}, status: {mode: deny, restricted: true, closed: true}}
@@ -157,6 +160,7 @@ func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 
 func TestServerRules_HintNamesFlagOfRecommendedInstallation(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	snapshot := clitest.TwoZones("", "", clitest.StatefulSet("", "", "", "n1"),
 		clitest.Object("cozystack.io/v1alpha1", "NamespaceAffinity", "namespace", "", "status: {mode: warn}"))
 	args := []string{"impact", "--snapshot", "-", "-f", clitest.WriteFile(t, clitest.Class("dc3", "nodeSelector: {zone: dc3}"))}

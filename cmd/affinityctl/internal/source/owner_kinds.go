@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,7 +27,7 @@ import (
 
 // OwnerKindChecker returns a function that fails for a kind of owner that the server's RBAC
 // permissions do not cover. It uses the server's ClusterRoles and its published settings. If neither
-// is visible, every kind passes.
+// is visible, it assumes the chart's default owner kinds.
 func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
 	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, scan.ConfigMap} // the server reads these anyway
@@ -69,12 +70,16 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 }
 
 // checkOwnerKind returns an error if the server may not get objects of a kind. The kind passes if either the
-// ClusterRoles or the published settings allow it. If neither has any information, the kind passes too, unless
-// listing the roles has failed with an error.
+// ClusterRoles or the published settings allow it. If neither is visible, the chart's defaults decide, unless listing
+// the roles has failed with an error.
 func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRule, error)) error {
 	granted, rulesErr := rules()
-	if len(granted) == 0 && c.settings == nil {
-		return rulesErr
+	published := c.settings
+	if len(granted) == 0 && published == nil {
+		if rulesErr != nil {
+			return rulesErr
+		}
+		published = settings.DefaultKinds()
 	}
 	served, err := c.Mapper.RESTMapping(kind)
 	if err != nil {
@@ -88,8 +93,8 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 
 	// The published settings also reflect other bindings. They come second, because they lag behind the roles.
 	isKnownToBeForbidden := len(granted) > 0
-	if c.settings != nil {
-		canGet, known := c.settings.CanGet(served.Resource.GroupResource())
+	if published != nil {
+		canGet, known := published.CanGet(served.Resource.GroupResource())
 		if canGet {
 			return nil
 		}
@@ -102,21 +107,20 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	return owners.ForbiddenKindError{Kind: kind, Resource: served.Resource.GroupResource()}
 }
 
-// OwnerKinds returns the served kinds that the server may read as owners, according to its published settings.
+// OwnerKinds returns the served kinds that the server may read as owners, according to its published settings
+// or the chart's defaults.
 func (c *Cluster) OwnerKinds() (kinds []schema.GroupKind) {
-	if c.settings == nil {
-		return nil
-	}
 	client, err := discovery.NewDiscoveryClientForConfig(c.Config)
 	if err != nil {
 		return nil
 	}
 
+	published := cmp.Or(c.settings, settings.DefaultKinds())
 	lists, _ := client.ServerPreferredNamespacedResources() // despite an error, it returns the groups that responded
 	for _, list := range lists {
 		for _, resource := range list.APIResources {
 			kind := schema.FromAPIVersionAndKind(list.GroupVersion, resource.Kind).GroupKind()
-			if can, _ := c.settings.CanGet(schema.GroupResource{Group: kind.Group, Resource: resource.Name}); can {
+			if can, _ := published.CanGet(schema.GroupResource{Group: kind.Group, Resource: resource.Name}); can {
 				kinds = append(kinds, kind)
 			}
 		}

@@ -24,7 +24,7 @@ import (
 // LoadSettings reads the settings that the cluster's admission server publishes, and stores them in s.Settings.
 // It also applies them to s.Rules, except where the user has set a flag, as s.Overrides records.
 //
-// If the server publishes no settings, s.Rules keeps the values of the flags. A later step compares those with
+// If the server publishes no settings, s.Rules keeps the defaults and the flags. A later step compares those with
 // the server's NamespaceAffinities.
 //
 // It fails only if the cluster does not answer in time. The command's own reads report any other
@@ -76,7 +76,7 @@ func (s *Source) useSettings(published *settings.Settings, err error) {
 		s.flagRules = new(s.Rules)
 		published.Apply(&s.Rules, func(flag string) bool { return s.Overrides[flag] })
 	case errors.Is(err, settings.ErrNotPublished), errors.Is(err, errNoConnection), apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
-		// These are common, and the flags apply without a warning.
+		// These are common, and the defaults and flags apply without a warning.
 	default:
 		s.SettingsErr = err
 		output.Message(s.Stderr, "warning: using the flags instead of the server's settings: %v", err)
@@ -85,10 +85,12 @@ func (s *Source) useSettings(published *settings.Settings, err error) {
 
 // AssumesSettings reports whether the user's flags change the cluster-wide settings, so that the results describe a
 // server that is configured differently. If the server's settings are not known, it reports
-// whether --platform-all or --reserved-nodes is set.
+// whether --platform-all or --reserved-nodes turns its setting on, because the server may not have it yet.
 func (s *Source) AssumesSettings() bool {
 	if s.Settings == nil {
-		return s.Overrides["platform-all"] || s.Overrides["reserved-nodes"]
+		governsAll := s.Overrides["platform-all"] && s.Rules.Scope.AllMode != ""
+		reservesNodes := s.Overrides["reserved-nodes"] && s.Rules.Scope.ReservedNodes != ""
+		return governsAll || reservesNodes
 	}
 
 	// Compute the rules as they would be without any flag, and compare.

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -26,6 +27,18 @@ func (s *signs) add(object *lineage.Object) {
 	}
 }
 
+// addCached is add for the objects that the web UI has already read.
+func (s *signs) addCached(all []*feed.CachedObject) {
+	for _, cached := range all {
+		if reduced, ok := cached.Reduced.(*inventory.CachedWorkload); ok {
+			s.add(reduced.Document.Object)
+		}
+		if cached.Object != nil {
+			s.add(lineage.FromMeta(cached.Kind, cached.Object))
+		}
+	}
+}
+
 func refersToRelease(object *lineage.Object) bool {
 	_, labelled := lineage.FluxRelease(object)
 	return labelled || lineage.IsApplication(object) ||
@@ -33,20 +46,14 @@ func refersToRelease(object *lineage.Object) bool {
 }
 
 // neededKinds returns the kinds that the verdicts on this snapshot depend on. Call it after the files are read.
-func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
-	for _, cached := range s.Cached {
-		if reduced, ok := cached.Reduced.(*inventory.CachedWorkload); ok {
-			s.signs.add(reduced.Document.Object)
-		}
-		if cached.Object != nil {
-			s.signs.add(lineage.FromMeta(cached.Kind, cached.Object))
-		}
-	}
+func (s *Snapshot) neededKinds(src *Source, o InventoryOptions) []schema.GroupKind {
+	s.signs.addCached(s.Cached)
 
 	// For "affinityctl impact", o.Needed has the kinds in the proposed change.
 	var kinds []schema.GroupKind
 	changesOnlyNodes := sets.New(o.Needed...).Equal(sets.New(state.Node))
-	if !changesOnlyNodes || s.mayUseClasses() {
+	worksWithoutClasses := changesOnlyNodes || o.WorksWithoutClasses
+	if !worksWithoutClasses || src.mayUseClasses(s.State, s.signs) {
 		kinds = append(kinds, state.AffinityClass)
 	}
 	kinds = append(kinds, state.Namespace)
@@ -66,12 +73,16 @@ func (s *Snapshot) neededKinds(o InventoryOptions) []schema.GroupKind {
 	return kinds
 }
 
-// mayUseClasses reports whether the server acts on any namespace, or an annotation shows that it did.
-func (s *Snapshot) mayUseClasses() bool {
-	for range s.State.Policy().Governed() {
-		return true
+// mayUseClasses reports whether the server acts on any namespace of a snapshot, or an annotation shows that it did.
+// The default settings alone do not show that, because a cluster without the server has no settings either.
+func (s *Source) mayUseClasses(st *state.State, found signs) bool {
+	hasSettings := s.Settings != nil || s.AssumesSettings()
+	for _, namespace := range st.Policy().Governed() {
+		if hasSettings || !namespace.Unlabelled {
+			return true
+		}
 	}
-	return s.State.Options().Scope.ReservedNodes != "" || s.signs.classes
+	return hasSettings && st.Options().Scope.ReservedNodes != "" || found.classes
 }
 
 // mayUseFlux reports whether the cluster may have HelmReleases: the files have one, some object refers to one, or

@@ -8,14 +8,12 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
@@ -36,27 +34,28 @@ func (s *Source) LoadSnapshotSettings() error {
 	return nil
 }
 
-// WarnOfAssumedSettings prints a warning if a snapshot lacks the server's settings. It names the defaults that
-// differ from the recommended installation, unless the user has chosen their values.
-func (s *Source) WarnOfAssumedSettings() {
-	if len(s.Files) == 0 || s.Settings != nil {
-		return
+// LoadExportedSettings is LoadSettings for objects that were exported from a cluster, which may include the server's
+// ConfigMap. It fails if that is malformed.
+func (s *Source) LoadExportedSettings(documents []manifest.Document) error {
+	i := slices.IndexFunc(documents, func(d manifest.Document) bool { return isSettings(d.Object) })
+	if i < 0 {
+		return nil
 	}
 
-	var assumed []string
-	for _, flag := range []string{"platform-all=off", "platform-inject=false", "reserved-nodes=off"} {
-		if name, _, _ := strings.Cut(flag, "="); !s.Overrides[name] {
-			assumed = append(assumed, "--"+flag)
-		}
+	configMap := &corev1.ConfigMap{}
+	if err := json.Unmarshal(documents[i].JSON, configMap); err != nil {
+		return documents[i].WrapError(err)
 	}
-	if len(assumed) > 0 {
-		const warning = `warning: the snapshot lacks the server's settings, so the result assumes %s; to include them, see "affinityctl help snapshots"`
-		output.Message(s.Stderr, warning, strings.Join(assumed, " "))
+	published, err := settings.Parse(configMap)
+	if err != nil && !errors.Is(err, settings.ErrNotPublished) {
+		return err
 	}
+	s.useSettings(published, err)
+	return nil
 }
 
-// IsSettings reports whether an object is the ConfigMap with the server's settings.
-func IsSettings(object *lineage.Object) bool {
+// isSettings reports whether an object is the ConfigMap with the server's settings.
+func isSettings(object *lineage.Object) bool {
 	return object.GroupKind == scan.ConfigMap && object.Namespace == settings.Namespace && object.Name == settings.Name
 }
 
@@ -78,7 +77,7 @@ func (s *Source) findSettings() (*corev1.ConfigMap, error) {
 	configMap := &corev1.ConfigMap{}
 	errFound := errors.New("found") // ends the search
 	err := candidates.EachDocument(func(d *manifest.Document) error {
-		if !IsSettings(d.Object) {
+		if !isSettings(d.Object) {
 			return nil
 		}
 		if err := json.Unmarshal(d.JSON, configMap); err != nil {

@@ -31,7 +31,7 @@ type Source struct {
 	Files     []string      // to read instead of a cluster; "-" is Stdin
 	Recursive bool          // also read the subdirectories of a directory
 	Exclude   []string      // glob patterns of directory entries to leave out
-	Rules     state.Options // the server's settings that affect verdicts
+	Rules     state.Options // the settings that affect verdicts: the defaults, then the server's, then the flags
 	Cache     Cache         // objects that are already loaded; optional
 
 	// Settings are those that the server publishes, or nil if the cluster or snapshot has none. SettingsErr is
@@ -52,10 +52,11 @@ type Source struct {
 }
 
 // New returns a source that reads the cluster of the default kubeconfig, has no input and
-// discards warnings.
+// discards warnings. It has the rules of the default installation.
 func New() *Source {
 	const usePersistentConfig = true
 	s := &Source{ConfigFlags: genericclioptions.NewConfigFlags(usePersistentConfig), Stdin: strings.NewReader(""), Stderr: io.Discard}
+	s.Rules = settings.DefaultRules()
 	s.Timeout = new("") // configureClient then applies DefaultRequestTimeout
 	s.WrapConfigFn = s.configureClient
 	return s
@@ -226,13 +227,16 @@ func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.St
 	loader := files.NewLoader(st)
 	loader.Existing = true // the files are a snapshot of a cluster, so every object must have a name
 
+	var found signs
 	addDocument := func(d *manifest.Document) error {
+		found.add(d.Object)
 		for _, observe := range s.observers {
 			observe(d)
 		}
 		return loader.Add(d)
 	}
 	addCached := func(cached []*feed.CachedObject) error {
+		found.addCached(cached)
 		if !slices.Contains(kinds, state.HelmRelease) {
 			return feed.Set(st, cached, state.HelmRelease) // skip HelmReleases, which are many and expensive to decode
 		}
@@ -243,7 +247,11 @@ func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.St
 	}
 
 	// Record the kinds of which the files have no object as unread.
-	loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
+	needed := slices.Concat(kinds, state.Storage(st.Options()))
+	if !s.mayUseClasses(st, found) {
+		needed = slices.DeleteFunc(needed, func(kind schema.GroupKind) bool { return kind == state.AffinityClass })
+	}
+	loader.Lacking(needed...)
 	return st, PrintWarnings(s.Stderr, loader.Findings)
 }
 

@@ -83,8 +83,6 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 
 	if err != nil {
 		messages.WriteString(output.Visible(err.Error()))
-	} else {
-		src.WarnOfAssumedSettings()
 	}
 	result := Result{Report: report, Error: strings.TrimSpace(messages.String()), Code: exit.CodeOf(err), reusedScan: scans.reused}
 	if apierrors.IsForbidden(err) {

@@ -139,7 +139,7 @@ func TestCIGuide_JobFailsOnlyWhereServerDenies(t *testing.T) {
 	job.edit(".github/cluster.yaml", "affinity.cozystack.io/enforce: warn", "")
 
 	// The namespace has no label again, so it follows a server that only warns.
-	job.env["SERVER_SETTINGS"] = strings.Replace(job.env["SERVER_SETTINGS"], "--platform-all=standard", "--platform-all=warn", 1)
+	job.env["EXTRA_FLAGS"] = "--platform-all=warn"
 	job.run(0, warning)
 }
 

@@ -13,6 +13,7 @@ import (
 
 func TestCheck_Golden(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	tests := []struct {
 		name string
 		args []string

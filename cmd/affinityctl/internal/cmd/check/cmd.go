@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -44,14 +43,13 @@ input" and "affinityctl help unknown".
 
 The exit status is 1 if something is denied or Unknown. An input without objects, or
 without the class of --class, is invalid.`,
-		Example: `  # Gate any chart in CI, for namespaces with injection
+		Example: `  # Gate any chart in CI
   kubectl get affinityclasses -o yaml > classes.yaml
   affinityctl check --chart . --classes classes.yaml --class dc1 \
     --inject --lookup /dev/null --strict
 
   # Check a Flux or Argo CD repository
-  affinityctl check -R -f . --classes classes.yaml --class dc1 \
-    --inject --lookup /dev/null --strict`,
+  affinityctl check -R -f . --classes classes.yaml --lookup /dev/null --strict`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
@@ -65,7 +63,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	f.StringArrayVarP(&o.Kustomizations, "kustomize", "k", nil, "directory of a kustomization to build and check, without remote bases; may be repeated")
 	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
 	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass in addition to its own; may be repeated, to check against each")
-	f.BoolVar(&o.Inject, "inject", false, "evaluate Pods as if their namespace had the label "+policy.InjectLabel+"=true")
+	f.BoolVar(&o.Inject, "inject", false, "assume injection in every namespace; without it, the input must apply --class by itself")
 	f.StringArrayVar(&o.PathFiles, "paths", nil, `file that describes custom resources, as in "help paths"; may be repeated`)
 	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CRDs, whose schemas are searched for Pod scheduling fields; may be repeated")
 	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
@@ -126,9 +124,13 @@ func (o *command) run(cmd *cobra.Command) error {
 		return err
 	}
 
+	hadSettings := o.Settings != nil // from the cluster, with --live
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
+	}
+	if !hadSettings { // Run may have found them in the files of --classes
+		o.WarnOfOverrides(cmd.Flags())
 	}
 	if err := o.print(cmd.OutOrStdout(), cmd.ErrOrStderr(), report); err != nil {
 		return err

@@ -54,7 +54,6 @@ func (o *Options) readInputs(ctx context.Context, flags *source.Source) (*inputs
 	in := &inputs{
 		Input: check.Input{
 			Kinds:   check.NewKinds(table, o.Strict),
-			Rules:   flags.Rules,
 			Creator: o.Creator,
 			Strict:  o.Strict,
 			Inject:  o.Inject,
@@ -71,6 +70,9 @@ func (o *Options) readInputs(ctx context.Context, flags *source.Source) (*inputs
 	if err := in.readContext(reader, o); err != nil {
 		return nil, err
 	}
+	if err := in.readSettings(flags, o); err != nil {
+		return nil, err
+	}
 	if in.ReadableOwners, err = in.newOwnerPredictor(ctx, flags, o.Live); err != nil {
 		return nil, err
 	}
@@ -80,19 +82,14 @@ func (o *Options) readInputs(ctx context.Context, flags *source.Source) (*inputs
 	return in, in.expand(o, flags)
 }
 
-// readContext reads the files that inform the verdicts but are not evaluated: those of --crds, --server-config,
-// --classes and --lookup.
+// readContext reads the files that inform the verdicts but are not evaluated: those of --crds, --classes
+// and --lookup.
 func (in *inputs) readContext(reader files.Source, o *Options) error {
 	definitions, err := reader.Read(o.CRDFiles)
 	if err != nil {
 		return err
 	}
 	if err := in.Kinds.Define(definitions); err != nil {
-		return err
-	}
-
-	in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig)
-	if err != nil {
 		return err
 	}
 

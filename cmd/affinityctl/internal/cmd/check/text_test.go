@@ -18,6 +18,7 @@ func podsOfClass(spec string, names ...string) (pods []string) {
 
 func TestCheck_TextAnswersFirstAndExplainsOnce(t *testing.T) {
 	t.Parallel()
+	clitest.AssumeLabelledOnly(t)
 	pods := podsOfClass("nodeSelector: {zone: dc1}", "good")
 	pods = append(pods, podsOfClass("nodeSelector: {zone: dc2}", "odd")...)
 	pods = append(pods, podsOfClass("", "a", "b", "c")...)

@@ -1,32 +1,16 @@
 package check
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
-	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// newOwnerPredictor returns the value for check.Input.ReadableOwners. The server's settings come from the cluster
-// with --live, and otherwise from their ConfigMap among the files of --classes. It returns nil without them.
+// newOwnerPredictor returns the value for check.Input.ReadableOwners.
 func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, live bool) (*check.KindPredictor, error) {
-	exported, err := findSettings(in.Given)
-	published := cmp.Or(src.Settings, exported)
-	if published == nil {
-		return nil, err
-	}
-
-	rules := src.Rules
-	published.Apply(&rules, func(flag string) bool { return src.Overrides[flag] })
-	predictor := &check.KindPredictor{Settings: published, Scope: rules.Scope, Input: &in.Kinds.Owners}
+	predictor := &check.KindPredictor{Settings: src.Settings, Scope: src.Rules.Scope, Input: &in.Kinds.Owners}
 
 	// Without a cluster, an object counts as stored if --classes has a copy of it.
 	if !live {
@@ -56,24 +40,4 @@ func (in *inputs) newOwnerPredictor(ctx context.Context, src *source.Source, liv
 		return stored.Object, nil
 	}
 	return predictor, nil
-}
-
-// findSettings returns the server's settings among some documents, or nil.
-func findSettings(documents []manifest.Document) (*settings.Settings, error) {
-	for _, d := range documents {
-		if !source.IsSettings(d.Object) {
-			continue
-		}
-
-		configMap := &corev1.ConfigMap{}
-		if err := json.Unmarshal(d.JSON, configMap); err != nil {
-			return nil, d.WrapError(err)
-		}
-		published, err := settings.Parse(configMap)
-		if errors.Is(err, settings.ErrNotPublished) {
-			return nil, nil
-		}
-		return published, err
-	}
-	return nil, nil
 }

@@ -88,6 +88,7 @@ func scanChange(ctx context.Context, src *source.Source, documents []manifest.Do
 	quiet := src.WithoutWarnings() // the first load has printed the warnings
 	options := change.InventoryFor(documents)
 	options.Scheduler = scheduler
+	options.WorksWithoutClasses = true
 	in, err := quiet.OpenInventory(ctx, options, evaluate.Options{Running: true})
 	if err != nil {
 		return nil, err

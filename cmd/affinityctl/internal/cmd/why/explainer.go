@@ -34,8 +34,6 @@ type explainer struct {
 	loaded    map[string]bool // by namespace
 	// assumesGoverned is true if the verdicts count even in a namespace that is not governed.
 	assumesGoverned bool
-	// settingsUnread is true if neither the server nor a flag says which settings apply to the whole cluster.
-	settingsUnread bool
 }
 
 // newExplainer opens the cluster or the snapshot. documents are the objects of the files, if any.
@@ -61,7 +59,6 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source, document
 		inventory:       in,
 		loaded:          map[string]bool{},
 		assumesGoverned: o.Mode != "",
-		settingsUnread:  src.Settings == nil && !src.AssumesSettings(),
 	}, err
 }
 

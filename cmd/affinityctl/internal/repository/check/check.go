@@ -20,6 +20,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
@@ -42,7 +43,10 @@ type Input struct {
 	Inject  bool          // injection is on in every namespace
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
-	// ReadableOwners is nil if the server's settings are not known. Run sets its NamespaceLabels.
+	// ServerScope is the Scope of the server, under which Namespaces are reviewed. Rules.Scope differs from it if the
+	// Pods must satisfy --class without injection.
+	ServerScope policy.Scope
+	// ReadableOwners is optional. Run sets its NamespaceLabels.
 	ReadableOwners *KindPredictor
 
 	// ChartClass replaces Class when charts are rendered. The releases then carry the class of --class, so ChartClass
@@ -171,10 +175,6 @@ func (in *Input) newChecker(ctx context.Context, documents []manifest.Document) 
 		chartOptions.Class = in.ChartClass
 		noOwners := review.Files(manifest.NewIndex())
 		c.chartClass = evaluate.New(st, noOwners, in.Kinds.Kinds, chartOptions).Tenantless
-	}
-	if !in.Inject && !in.hasClassFlag() && in.Rules.Scope.AllMode == "" {
-		options.Inject = true
-		c.injecting = evaluate.New(st, review.Files(c.owners), in.Kinds.Kinds, options)
 	}
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.Tenantless

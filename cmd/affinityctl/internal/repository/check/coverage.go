@@ -30,7 +30,6 @@ type gap string
 const (
 	gapUnknownKinds     gap = "skipped objects of unknown kinds: NAMES; if one creates Pods, describe it with --paths or --crds"
 	gapInjectedKinds    gap = "the Pods of NAMES were not checked, because their templates are unknown; injection will add the class to them"
-	gapNoInjection      gap = "the check assumed no injection in these namespaces: NAMES"
 	gapKeptOff          gap = "injection keeps the Pods of these objects off reserved nodes, and whether they need those nodes was not checked: NAMES"
 	gapSoftConstraints  gap = "the preferences or the topology spread of the class do not reach NAMES; they are not enforced, and need injection or the cozy-lib helpers"
 	gapSchemas          gap = "the values schemas of the charts NAMES refer to other documents, which are not read, so the values were not validated"

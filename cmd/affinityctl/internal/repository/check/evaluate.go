@@ -31,7 +31,6 @@ import (
 type checker struct {
 	*evaluate.Evaluator
 	chartClass    *evaluate.Evaluator // applies Input.ChartClass; nil if that is empty
-	injecting     *evaluate.Evaluator // assumes injection; nil if the flags or the server's settings decide that
 	in            *Input
 	state         *state.State
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
@@ -41,7 +40,7 @@ type checker struct {
 	owners        *ownerIndex
 	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
 
-	readableOwners *KindPredictor // nil if the server's settings are not known
+	readableOwners *KindPredictor // nil if Input.ReadableOwners is
 }
 
 // evaluate returns the results of an item, with its warnings and notes. It evaluates the object itself first, and

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,7 +38,7 @@ const restoreLabel = "velero.io/restore-name"
 // The chart publishes the resources that the policy skips, and the server those that it may read. A KindPredictor
 // predicts nothing if either is unknown, so it raises no alarm for an installation that lacks the policy.
 type KindPredictor struct {
-	Settings *settings.Settings // may be nil
+	Settings *settings.Settings // if nil, the chart's defaults are assumed
 	Scope    policy.Scope
 	Input    *KindDefinitions
 	// Stored returns the stored version of an object, or nil if the object is new.
@@ -55,7 +56,7 @@ type KindPredictor struct {
 // has no objection.
 func (p *KindPredictor) Predict(ctx context.Context, written *lineage.Object) (*review.Verdict, error) {
 	class := written.Annotations[policy.ClassAnnotation]
-	if p.Settings == nil || p.Settings.UncheckedKinds == nil || class == "" || len(written.Owners) > 0 {
+	if class == "" || len(written.Owners) > 0 || p.kinds().UncheckedKinds == nil {
 		return nil, nil
 	}
 	served := p.resolve(written.GroupKind)
@@ -90,7 +91,12 @@ func (p *KindPredictor) Predict(ctx context.Context, written *lineage.Object) (*
 	if isRestored || isOwnedOrUnchanged {
 		return nil, nil
 	}
-	return unreadableKindVerdict(&object, served, mode), nil
+	return p.unreadableKindVerdict(&object, served, mode), nil
+}
+
+// kinds returns the settings that list the readable and the unchecked kinds.
+func (p *KindPredictor) kinds() *settings.Settings {
+	return cmp.Or(p.Settings, settings.DefaultKinds())
 }
 
 // servedResource describes how the API server serves a kind.
@@ -116,7 +122,7 @@ func (p *KindPredictor) resolve(kind schema.GroupKind) servedResource {
 
 // isUnreadable reports whether the policy checks a kind, and the server is known to have no permission for it.
 func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResource) bool {
-	lists := []settings.Resources{p.Settings.UncheckedKinds, p.Settings.ReadableKinds, p.Input.granted()}
+	lists := []settings.Resources{p.kinds().UncheckedKinds, p.kinds().ReadableKinds, p.Input.granted()}
 	for _, list := range lists {
 		// A guessed plural may be wrong, so the kind may be any resource of its group.
 		if list.Has(served.GroupResource) || served.guessed && len(list[kind.Group]) > 0 {
@@ -129,13 +135,16 @@ func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResourc
 			return errors.Is(p.CheckOwnerKind(kind), lineage.ErrForbidden)
 		}
 	}
-	return p.Settings.ReadableKindsComplete
+	return p.kinds().ReadableKindsComplete
 }
 
-func unreadableKindVerdict(object *lineage.Object, served servedResource, mode policy.Mode) *review.Verdict {
+func (p *KindPredictor) unreadableKindVerdict(object *lineage.Object, served servedResource, mode policy.Mode) *review.Verdict {
 	permission := fix.AddOwnerKinds(served.GroupResource)
 	if served.guessed {
 		permission.Text += " (kubectl api-resources shows the exact plural)"
+	}
+	if p.Settings == nil {
+		permission.Text += `; if the server has that entry, export its settings as in "affinityctl help server-settings"`
 	}
 	removal := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if this kind owns no Pods, remove the annotation " + policy.ClassAnnotation}
 

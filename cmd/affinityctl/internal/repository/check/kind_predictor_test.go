@@ -42,7 +42,7 @@ func TestKindPredictor_Predict(t *testing.T) {
 		"a role for only one name":  {input: []string{definition, strings.Replace(role, "verbs:", "resourceNames: [b], verbs:", 1)}, want: denied},
 		"another authorizer exists": {edit: func(p *predictor) { p.Settings.ReadableKindsComplete = false }},
 
-		"no settings":            {edit: func(p *predictor) { p.Settings = nil }},
+		"no settings":            {want: "Denied export its settings", edit: func(p *predictor) { p.Settings = nil }},
 		"no policy":              {edit: func(p *predictor) { p.Settings.UncheckedKinds = nil }},
 		"no governed namespace":  {edit: func(p *predictor) { p.Scope.AllMode = "" }},
 		"the mode warn by value": {edit: func(p *predictor) { p.Scope.AllMode = policy.Warn }, want: "Warned extraOwnerKinds"},

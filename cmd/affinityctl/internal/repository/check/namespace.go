@@ -125,9 +125,12 @@ func coversCluster(scope policy.Scope) bool { return scope.AllMode != "" || scop
 
 // assumeNamespaces adds a Namespace without labels for each one that the documents use but lack, and returns
 // their names. It does so only under a setting that applies to such namespaces.
+//
+// A tenant namespace has labels in a cluster, so it is added in deny mode, and is not returned.
 func assumeNamespaces(into *state.State, documents []manifest.Document) (map[string]bool, error) {
 	assumed := map[string]bool{}
-	if !coversCluster(into.Options().Scope) {
+	scope := into.Options().Scope
+	if !coversCluster(scope) {
 		return assumed, nil
 	}
 
@@ -136,13 +139,18 @@ func assumeNamespaces(into *state.State, documents []manifest.Document) (map[str
 		name := documents[i].Object.Namespace
 		_, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name})
 		isClusterScoped := name == ""
-		isTenantNamespace := name == tenantv1.Root || (showsTenants && tenantv1.Path(name) != nil) // in a cluster it has labels, so a bare one would be wrong
-		if known || isClusterScoped || isTenantNamespace {
+		isTenantNamespace := name == tenantv1.Root || (showsTenants && tenantv1.Path(name) != nil)
+		if known || isClusterScoped {
 			continue
 		}
 
-		assumed[name] = true
-		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		if isTenantNamespace {
+			namespace.Labels = map[string]string{policy.EnforceLabel: string(policy.Deny)}
+		} else {
+			assumed[name] = true
+		}
+		if err := into.Set(state.Namespace, namespace); err != nil {
 			return nil, err
 		}
 	}
@@ -175,7 +183,9 @@ func grantExclusiveClass(into *state.State, class string, documents []manifest.D
 		if stored, known := state.Object[*corev1.Namespace](into, state.Namespace, types.NamespacedName{Name: name}); known {
 			namespace = stored.DeepCopy()
 		}
-		metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Deny))
+		if into.Options().Scope.AllMode == "" { // otherwise the namespace needs no label, which would change its mode
+			metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Deny))
+		}
 		metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, policy.AllowedClassesAnnotation, class)
 
 		granted[name] = true
@@ -207,7 +217,7 @@ func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents
 
 		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
 		reviewer := c.ReviewerFor(object.Name)
-		for _, text := range reviewer.NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
+		for _, text := range reviewer.NamespaceWarnings(ctx, c.in.ServerScope, namespace) {
 			report.Warn(text)
 		}
 	}
