@@ -59,6 +59,12 @@ type Injection struct {
 	// PreferredBy is the field because of which the Pod only prefers the cluster's default, if one is known. It is not
 	// recorded.
 	PreferredBy string `json:"-"`
+	// YieldsToVolumes is set if the Pod requires the cluster's default, and would only prefer it with a volume outside
+	// that class. It is not recorded.
+	YieldsToVolumes bool `json:"-"`
+	// VolumesErr is set if the Pod only prefers a default or a spread because its volumes could not be read. It is not
+	// recorded.
+	VolumesErr error `json:"-"`
 	// ExcludedClasses are the exclusive classes that NodeAffinity keeps the Pod out of, because it tolerates their
 	// taints or has scheduling gates. The admission server sets them, and they are not recorded.
 	ExcludedClasses []string `json:"-"`

@@ -17,7 +17,7 @@ func TestValidateWorkload_WarnsIfRollbackRemovesTheClass(t *testing.T) {
 		return fmt.Sprintf(`{"kind":"Deployment","metadata":{"name":"web","annotations":{%q:%q}},"spec":{"template":{"spec":{"containers":[{"image":%q}]}}}}`, policy.ClassAnnotation, class, image)
 	}
 	config := newServer(releaseInDC1).config
-	config.Reviewer = spreadingReviewer() // the namespace's default is eu
+	config.Reviewer = spreadingReviewer(t, nil) // the namespace's default is eu
 	for name, tt := range map[string]struct{ manager, before, after, want string }{
 		"removed":               {"", deployment("gpu", "2"), deployment("", "1"), "removes the annotation affinity.cozystack.io/class=gpu"},
 		"removed by apply":      {"helm", deployment("gpu", "1"), deployment("", "1"), "removes"},
@@ -42,7 +42,7 @@ func TestValidateWorkload_WarnsThatRunningPodsStay(t *testing.T) {
 			kind, annotations, replicas, template)
 	}
 	config := newServer(releaseInDC1).config
-	config.Reviewer = spreadingReviewer() // the namespace's default is eu
+	config.Reviewer = spreadingReviewer(t, nil) // the namespace's default is eu
 
 	const gpu = `"affinity.cozystack.io/class":"gpu"`
 	for name, tt := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 
 func TestValidatePod_SaysThatAnotherWebhookRemovedTheSelector(t *testing.T) {
 	config := newServer(releaseInDC1).config
-	config.Reviewer = spreadingReviewer() // the namespace's default is eu
+	config.Reviewer = spreadingReviewer(t, nil) // the namespace's default is eu
 	const pod = `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/injected":"{\"classes\":[\"eu\"],\"nodeSelector\":{\"region\":\"eu\"}}"}},"spec":{}}`
 
 	got := decodeResponse(t, post(t, webhook.ValidatePod(config, policy.Deny), admissionReview("", "v1", "pods", `"CREATE","object":`+pod)))

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"net/http"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -35,9 +37,22 @@ type podClaims struct {
 	} `json:"spec"`
 }
 
+const unreadVolumes = "the affinity webhook could not read the Pod's claims, volumes or StorageClasses"
+
+// denyUnreadVolumes returns the response in deny mode for a Pod whose injection depends on volumes that could not be read.
+// In standard mode, markPod makes such a Pod wait instead.
+func denyUnreadVolumes(config *Config, req *request[review.Pod], err error) response {
+	config.Log.Info("could not read the volumes of a Pod", "namespace", req.Namespace, "error", bounded.Shorten(err.Error(), maxErrorBytes))
+	return denialResponse(req.UID, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, unreadVolumes+"; try again")
+}
+
 // warnAboutPodVolumes returns warnings for an injected Pod. A Pod without claims costs one search
 // of the request body.
 func warnAboutPodVolumes(ctx context.Context, config *Config, req *request[review.Pod], mutation *review.Mutation) []string {
+	if mutation.IsWeakened {
+		return []string{unreadVolumes + ", so its default class or its spread is only a preference; create the Pod again"}
+	}
+
 	isInjected := len(mutation.Classes) > 0
 	if !isInjected || !bytes.Contains(req.body, []byte(`"persistentVolumeClaim"`)) {
 		return nil
@@ -99,17 +114,25 @@ func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[
 	}
 	facts := withEventOn(verdict.Facts, req.Resource, updated.Template.Owner)
 	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
-		return check.Workload(ctx, old, updated, facts.Classes)
+		return check.Workload(ctx, old, updated, bindingClasses(&facts))
 	})
 }
 
 // warnAboutResourceVolumes returns warnings for an operator's resource that names a new class.
 func warnAboutResourceVolumes(ctx context.Context, config *Config, req *request[anyObject], object *lineage.Object, facts review.Facts) []string {
-	if req.Operation != opUpdate || len(facts.Classes) == 0 {
+	if req.Operation != opUpdate || len(bindingClasses(&facts)) == 0 {
 		return nil
 	}
 	facts.DryRun = req.DryRun
 	return warnAboutOwnerVolumes(ctx, config, facts, req.Resource, object)
+}
+
+// bindingClasses returns the classes that the Pods of an owner get wherever their volumes are.
+func bindingClasses(facts *review.Facts) []string {
+	if facts.Injection != nil && facts.Injection.YieldsToVolumes {
+		return nil
+	}
+	return facts.Classes
 }
 
 // warnAboutOwnerVolumes returns warnings about the volumes of the Pods that an object owns.

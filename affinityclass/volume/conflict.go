@@ -1,5 +1,6 @@
 // Package volume finds PersistentVolumes that the nodes of an AffinityClass cannot reach, or whose nodes
-// a Pod no longer tolerates. A Pod that mounts such a volume is admitted, but stays Pending. The package does no I/O.
+// a Pod no longer tolerates. A Pod that mounts such a volume is admitted, but stays Pending. The package also
+// finds where the volume of a new claim may be created. It reads only through a Storage.
 package volume
 
 import (
@@ -74,6 +75,9 @@ func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, 
 	}
 	return conflict, true
 }
+
+// IsPinned reports whether only some nodes can mount a volume.
+func IsPinned(volume *corev1.PersistentVolume) bool { return reachOf(volume).isLimited() }
 
 // reach describes the nodes that can mount a volume.
 type reach struct {

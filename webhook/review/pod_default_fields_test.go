@@ -21,32 +21,34 @@ var schedulingFields = map[string]struct{ asking, neutral []string }{
 	"Resources":      {asking: []string{"resources: {limits: {hugepages-2Mi: 2Mi}}"}, neutral: []string{"resources: {limits: {cpu: 1}}"}},
 	"ResourceClaims": {asking: []string{"resourceClaims: [{resourceClaimTemplateName: gpu}]"}},
 	"Volumes": {
-		asking:  []string{"volumes: [{persistentVolumeClaim: {claimName: data}}]", "volumes: [{ephemeral: {}}]"},
-		neutral: []string{"volumes: [{hostPath: {path: /}}]"},
+		asking:  []string{"volumes: [{persistentVolumeClaim: {claimName: data}}]", "volumes: [{awsElasticBlockStore: {}}]"},
+		neutral: []string{"volumes: [{persistentVolumeClaim: {claimName: new}}]", "volumes: [{hostPath: {path: /}}]"},
 	},
 	"NodeName":     {asking: []string{"nodeName: spare"}},
 	"NodeSelector": {asking: []string{"nodeSelector: {zone: a}"}, neutral: []string{"nodeSelector: {kubernetes.io/os: linux}"}},
 	"Affinity": {
 		asking: []string{
 			"affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]}}",
+			"affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone}]}}",
+		},
+		neutral: []string{
+			"affinity: {podAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]}}",
 			"affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone}]}}",
 		},
-		neutral: []string{"affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1}]}}"},
 	},
 	"Tolerations": {
 		asking:  []string{"tolerations: [{key: large-memory}]", "tolerations: [{operator: Exists}]", "tolerations: [{key: node.kubernetes.io/gpu}]"},
 		neutral: []string{"tolerations: [{key: node.kubernetes.io/not-ready}, {key: node.kubernetes.io/memory-pressure}]"},
 	},
 	"TopologySpreadConstraints": {
-		asking:  []string{"topologySpreadConstraints: [{topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]"},
-		neutral: []string{"topologySpreadConstraints: [{topologyKey: zone, whenUnsatisfiable: ScheduleAnyway}]"},
+		neutral: []string{"topologySpreadConstraints: [{topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]"},
 	},
 	"SchedulerName": {
 		asking:  []string{"schedulerName: fargate-scheduler"},
 		neutral: []string{"schedulerName: default-scheduler", "schedulerName: gke.io/optimize-utilization-scheduler"},
 	},
 	"SchedulingGates": {asking: []string{"schedulingGates: [{name: queue}]"}},
-	"SchedulingGroup": {asking: []string{"schedulingGroup: {}"}},
+	"SchedulingGroup": {neutral: []string{"schedulingGroup: {}"}},
 
 	// The API server merges the selector and tolerations of a RuntimeClass into the Pod, and those then count.
 	"RuntimeClassName":      {neutral: []string{"runtimeClassName: sandbox"}},

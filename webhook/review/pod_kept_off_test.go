@@ -1,7 +1,6 @@
 package review_test
 
 import (
-	"context"
 	"strings"
 	"testing"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,11 +21,8 @@ const (
 func TestKeptOff_WarnsIfOnlyReservedNodesSuitThePod(t *testing.T) {
 	const claim = "volumes: [{persistentVolumeClaim: {claimName: data}}]"
 	volumeIn := func(pool string) func(*defaultCase) {
-		volume := fromYAML[corev1.PersistentVolume](t, "spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: ["+pool+"]}]}]}}}")
 		return func(c *defaultCase) {
-			c.options.BoundVolumes = func(context.Context, string, []string) ([]*corev1.PersistentVolume, error) {
-				return []*corev1.PersistentVolume{&volume}, nil
-			}
+			c.options.Storage = fixed.NewStorage(t, fixed.BoundClaim("data", "pool", pool)...)
 		}
 	}
 	names := func(spec string) func(*defaultCase) {

@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -29,8 +30,9 @@ type restoreTarget struct {
 	class     string // the spec of the class fast in YAML; empty if the class does not exist
 	isDefault bool   // fast is the cluster's default
 	namespace policy.Namespace
-	reserves  bool // the class gpu reserves the nodes with the label and the taint gpu
-	byTenant  bool // the Pod's creator is no admin
+	reserves  bool  // the class gpu reserves the nodes with the label and the taint gpu
+	byTenant  bool  // the Pod's creator is no admin
+	claimsErr error // the error of each read of a claim
 }
 
 func (c restoreTarget) reviewer(t *testing.T) *review.Reviewer {
@@ -52,9 +54,13 @@ func (c restoreTarget) reviewer(t *testing.T) *review.Reviewer {
 	nodes := parseYAMLAs[[]*corev1.Node](t, `[{metadata: {name: a, labels: {pool: new}}},
 		{metadata: {name: b, labels: {pool: tainted}}, spec: {taints: [{key: db, effect: NoSchedule}]}}]`)
 
+	storage := fixed.NewStorage(t, claimWithoutClass)
+	storage.Errors["PersistentVolumeClaim"] = c.claimsErr
+
 	w := &world{classes: policies, liveClasses: policies}
 	return review.New(w.begin, w, review.Options{
-		State: review.NotAsked{}, Nodes: func() []*corev1.Node { return nodes },
+		Storage: storage,
+		State:   review.NotAsked{}, Nodes: func() []*corev1.Node { return nodes },
 		IsAdmin: func(context.Context, string, review.Creator) bool { return !c.byTenant },
 	})
 }
@@ -144,6 +150,9 @@ func TestRestore_WhichPodsWait(t *testing.T) {
 		"only its preferred default is gone":             {source: restoreTarget{class: newPool, isDefault: true}, spec: hasDataClaim},
 		"its preferred default has no nodes": {source: restoreTarget{class: oldPool, isDefault: true}, target: restoreTarget{class: oldPool, isDefault: true},
 			spec: hasDataClaim, waits: `class "fast" has no nodes`},
+
+		"its claim cannot be read": {source: restoreTarget{class: newPool, isDefault: true}, spec: hasDataClaim,
+			target: restoreTarget{class: newPool, isDefault: true, claimsErr: context.DeadlineExceeded}, waits: "could not be read"},
 
 		"it contradicts its class": {annotations: namesFast, spec: "nodeSelector: {pool: own}", target: restoreTarget{class: newPool}},
 		"it contradicts its class, and has a claim": {annotations: namesFast, spec: "nodeSelector: {pool: own}, " + hasDataClaim, target: restoreTarget{class: newPool},

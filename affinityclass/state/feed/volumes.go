@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -58,18 +59,28 @@ func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.P
 // getStorage returns a claim or a volume, or nil if it does not exist. A live read is charged to the
 // namespace, and is decoded into the given object.
 func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (T, error) {
-	isCached := slices.Contains(v.state.Options().Whole, kind) && (v.watch == nil || v.watch.HasSynced(kind))
-	if isCached {
-		cached, _ := state.Object[T](v.state, kind, key)
+	if cached, isCached := cachedStorage[T](v, kind, key); isCached {
 		return cached, nil
 	}
+	return readStorage(ctx, v, namespace, kind, key, into)
+}
 
-	// An error from the rate limit is reported like an error from the read.
-	leave, err := v.limits.Enter(ctx, namespace)
-	if err == nil {
-		defer leave()
-		err = v.reader.Get(ctx, key, into)
+// cachedStorage returns an object from the State, or nil, and whether the State has all objects of its kind.
+func cachedStorage[T client.Object](v *Volumes, kind schema.GroupKind, key client.ObjectKey) (cached T, isCached bool) {
+	if !v.isCached(kind) {
+		return cached, false
 	}
+	cached, _ = state.Object[T](v.state, kind, key)
+	return cached, true
+}
+
+func (v *Volumes) isCached(kind schema.GroupKind) bool {
+	return slices.Contains(v.state.Options().Whole, kind) && (v.watch == nil || v.watch.HasSynced(kind))
+}
+
+// readStorage is like getStorage, but always reads from the API server.
+func readStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (T, error) {
+	err := v.read(ctx, namespace, func(ctx context.Context) error { return v.reader.Get(ctx, key, into) })
 
 	var none T
 	switch {
@@ -79,6 +90,27 @@ func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace stri
 		return none, fmt.Errorf("read %s %s: %w", kind.Kind, key.Name, err)
 	}
 	return into, nil
+}
+
+// storageReadTimeout limits one read of a storage object.
+const storageReadTimeout = time.Second
+
+// read calls the API server under the rate limit of the namespace's tenant, whose error is reported like one from the
+// call. To leave time for the rest of a review, it uses at most half of the time until the deadline of ctx.
+func (v *Volumes) read(ctx context.Context, namespace string, call func(context.Context) error) error {
+	timeout := storageReadTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	leave, err := v.limits.Enter(ctx, namespace)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return call(ctx)
 }
 
 // PodsWithClaims lists the Pods of a namespace that mount a claim, including Pending ones. The Pods

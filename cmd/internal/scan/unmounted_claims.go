@@ -10,8 +10,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -48,7 +48,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[inventory.Object]
 			readErr = err
 			continue
 		}
-		mountsOnAnyNode := bound.Spec.CSI == nil && !volumes.IsPinned(bound)
+		mountsOnAnyNode := bound.Spec.CSI == nil && !volume.IsPinned(bound)
 		if mountsOnAnyNode {
 			continue
 		}

@@ -30,6 +30,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -230,6 +231,9 @@ func (r *gridRow) admit(t *testing.T, p gridPod, node string) *corev1.PodSpec {
 
 	options := review.Options{State: review.NotAsked{}, Nodes: func() []*corev1.Node { return r.nodes }}
 	options.ReservedNodes = r.reservedNodes
+	if p.volumeOn != "" {
+		options.Storage = fixed.NewStorage(t, fixed.BoundClaim("data", corev1.LabelHostname, p.volumeOn)...)
+	}
 	reviewer := review.New(review.Files(r), r, options)
 	req.Pod = reviewer.Mutate(t.Context(), req, nil).Pod
 	if v := reviewer.Pod(t.Context(), req); !v.Admits() {

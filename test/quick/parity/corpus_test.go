@@ -10,7 +10,7 @@ func corpus(t *testing.T) []*scenario {
 	t.Helper()
 	return append(failedReadScenarios(), []*scenario{
 		modeScenario(), standardScenario(), injectionScenario(), exclusiveScenario(), exemptTemplateScenario(), exemptionScenario(), restoreScenario(), tenantScenario("tenants"), tenantScenario("helmreleases"), neighbourScenario(), brokenChainScenario(), forbiddenOwnerScenario(), unresolvedOwnerScenario(), forbiddenReadScenario("classes", "affinityclasses"),
-		forbiddenReadScenario("exemptions", "affinityexemptions"), forbiddenReadScenario("neighbours", "nodes"), classChangeScenario(), binaryValueScenario(t), operatorScenario(t), ownerChainScenario(), templateScenario(), policyObjectScenario(), releaseScenario(), applicationScenario(), valuesFromScenario(), forbiddenValuesScenario(),
+		forbiddenReadScenario("exemptions", "affinityexemptions"), forbiddenReadScenario("neighbours", "nodes"), classChangeScenario(), binaryValueScenario(t), operatorScenario(t), ownerChainScenario(), templateScenario(), policyObjectScenario(), releaseScenario(), applicationScenario(), valuesFromScenario(), forbiddenValuesScenario(), clusterDefaultScenario(), previousDeliveryScenario(),
 	}...)
 }
 

@@ -1,7 +1,8 @@
 package decoded
 
 import (
-	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,27 +25,69 @@ type claimVolumes []claimVolume
 
 type claimVolume struct {
 	Claim *claimSource `json:"persistentVolumeClaim"`
+	// Ephemeral is set for an ephemeral volume, whose Claim has no name.
+	Ephemeral *ephemeralSource `json:"ephemeral,omitzero"`
+}
+
+// Template returns the claim that is created with the Pod if the volume's claim does not exist, or nil. of is the
+// template to which the volume belongs, and is nil for a real Pod.
+func (v claimVolume) Template(of *Template) *corev1.PersistentVolumeClaim {
+	if v.Ephemeral != nil {
+		return v.Ephemeral.Template.claim()
+	}
+	if of == nil {
+		return nil
+	}
+
+	if i := slices.Index(of.ClaimPrefixes(), v.prefix()); i >= 0 {
+		return of.ClaimTemplates[i].claim()
+	}
+	return nil
+}
+
+// prefix returns the name of the claim without an ordinal at its end.
+func (v claimVolume) prefix() string { return strings.TrimRight(v.Claim.Name, "0123456789") }
+
+// OfReplica returns the volumes of a StatefulSet's template with the claims of the Pod that has the given ordinal.
+func (c claimVolumes) OfReplica(of *Template, ordinal string) claimVolumes {
+	prefixes := of.ClaimPrefixes()
+	own := slices.Clone(c)
+	for i := range own {
+		if prefix := own[i].prefix(); slices.Contains(prefixes, prefix) {
+			own[i].Claim = &claimSource{prefix + ordinal}
+		}
+	}
+	return own
+}
+
+type ephemeralSource struct {
+	Template *ClaimTemplate `json:"volumeClaimTemplate,omitzero"`
 }
 
 type claimSource struct {
 	Name string `json:"claimName"`
 }
 
-func (c *claimVolumes) add(name string) { *c = append(*c, claimVolume{&claimSource{name}}) }
+func (c *claimVolumes) add(name string) { *c = append(*c, claimVolume{Claim: &claimSource{name}}) }
+
+func (c *claimVolumes) addEphemeral(source *ephemeralSource) {
+	*c = append(*c, claimVolume{Claim: &claimSource{unnamedClaim}, Ephemeral: source})
+}
 
 // volumeSource holds a volume's claim, and the sources that the scheduler allows on every node. Keep it in step
 // with claimsOf.
 type volumeSource struct {
-	Claim       *claimSource    `json:"persistentVolumeClaim"`
-	ConfigMap   *bounded.Unread `json:"configMap"`
-	CSI         *bounded.Unread `json:"csi"`
-	DownwardAPI *bounded.Unread `json:"downwardAPI"`
-	EmptyDir    *bounded.Unread `json:"emptyDir"`
-	HostPath    *bounded.Unread `json:"hostPath"`
-	Image       *bounded.Unread `json:"image"`
-	NFS         *bounded.Unread `json:"nfs"`
-	Projected   *bounded.Unread `json:"projected"`
-	Secret      *bounded.Unread `json:"secret"`
+	Claim       *claimSource     `json:"persistentVolumeClaim"`
+	ConfigMap   *bounded.Unread  `json:"configMap"`
+	CSI         *bounded.Unread  `json:"csi"`
+	DownwardAPI *bounded.Unread  `json:"downwardAPI"`
+	Ephemeral   *ephemeralSource `json:"ephemeral"`
+	EmptyDir    *bounded.Unread  `json:"emptyDir"`
+	HostPath    *bounded.Unread  `json:"hostPath"`
+	Image       *bounded.Unread  `json:"image"`
+	NFS         *bounded.Unread  `json:"nfs"`
+	Projected   *bounded.Unread  `json:"projected"`
+	Secret      *bounded.Unread  `json:"secret"`
 }
 
 // UnmarshalJSON decodes spec.volumes. It never fails, because a Pod must not be denied for its volumes.
@@ -53,9 +96,12 @@ func (c *claimVolumes) UnmarshalJSON(text []byte) error {
 	var all []volumeSource
 	err := bounded.Unmarshal(text, &all, bounded.WholeText)
 	for _, volume := range all {
-		if volume.Claim != nil {
+		switch {
+		case volume.Ephemeral != nil: // first, because an encoded claimVolume has both fields
+			c.addEphemeral(volume.Ephemeral)
+		case volume.Claim != nil:
 			c.add(volume.Claim.Name)
-		} else if volume == (volumeSource{}) { // another source, which may limit the Pod's nodes
+		case volume == volumeSource{}: // another source, which may limit the Pod's nodes
 			c.add(unnamedClaim)
 		}
 	}
@@ -74,9 +120,12 @@ func claimsOf(volumes []corev1.Volume) (claims claimVolumes) {
 		v := &volumes[i]
 		fromAPI := v.ConfigMap != nil || v.Secret != nil || v.DownwardAPI != nil || v.Projected != nil
 		onAnyNode := v.EmptyDir != nil || v.HostPath != nil || v.Image != nil || v.CSI != nil || v.NFS != nil
-		if v.PersistentVolumeClaim != nil {
+		switch {
+		case v.Ephemeral != nil:
+			claims.addEphemeral(&ephemeralSource{claimTemplateOf(v.Ephemeral.VolumeClaimTemplate)})
+		case v.PersistentVolumeClaim != nil:
 			claims.add(v.PersistentVolumeClaim.ClaimName)
-		} else if !fromAPI && !onAnyNode {
+		case !fromAPI && !onAnyNode:
 			claims.add(unnamedClaim)
 		}
 	}
@@ -121,11 +170,7 @@ func (w *Workload) addClaimTemplates(object []byte) {
 			Ordinals struct {
 				Start int `json:"start"`
 			} `json:"ordinals"`
-			ClaimTemplates []struct {
-				Metadata struct {
-					Name string `json:"name"`
-				} `json:"metadata"`
-			} `json:"volumeClaimTemplates"`
+			ClaimTemplates []ClaimTemplate `json:"volumeClaimTemplates"`
 		} `json:"spec"`
 	}
 	err := bounded.Unmarshal(object, &set, bounded.WholeText)
@@ -134,8 +179,8 @@ func (w *Workload) addClaimTemplates(object []byte) {
 		return
 	}
 
-	// Both names are untrusted input, so they are truncated to the longest valid name.
-	for _, template := range set.Spec.ClaimTemplates {
-		w.Pod.Spec.Claims.add(fmt.Sprintf("%.253s-%.253s-%d", template.Metadata.Name, owner.Name, set.Spec.Ordinals.Start))
+	w.Template.ClaimTemplates = set.Spec.ClaimTemplates
+	for _, prefix := range w.Template.ClaimPrefixes() {
+		w.Pod.Spec.Claims.add(prefix + strconv.Itoa(set.Spec.Ordinals.Start))
 	}
 }

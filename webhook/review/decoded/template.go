@@ -31,6 +31,8 @@ type Template struct {
 	Child *lineage.Object
 	// JobClass is the class annotation in a CronJob's jobTemplate. A review reads it from Child.
 	JobClass string
+	// ClaimTemplates are the volumeClaimTemplates of a StatefulSet.
+	ClaimTemplates []ClaimTemplate
 }
 
 // Field returns the path in the owner at which a Pod field is set.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+	classvolume "github.com/cozystack/affinityclass/affinityclass/volume"
 )
 
 // This file is the part of the VolumeBinding filter that finds storage on one node for unbound claims: an
@@ -92,7 +93,7 @@ func (f *volumeBinding) checkProvisioning(claim *v1.PersistentVolumeClaim, n *cl
 		return nil, claimReason(claim, "has no matching volume on this node, and StorageClass "+class.Name+" does not provision volumes")
 	}
 
-	if allowed := selectorForTopologies(class.AllowedTopologies); allowed != nil {
+	if allowed := classvolume.AllowedNodes(class); allowed != nil {
 		if ok, err := corev1.MatchNodeSelectorTerms(n.Node, allowed); !ok || err != nil {
 			reason := claimReason(claim, "needs StorageClass "+class.Name+", which is only at "+podinfo.SelectorText(allowed))
 			reason.Term = podinfo.SelectorText(allowed)
@@ -131,21 +132,4 @@ func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *sto
 // reportsCapacity reports whether the driver publishes CSIStorageCapacity objects.
 func reportsCapacity(driver *storagev1.CSIDriver) bool {
 	return driver != nil && driver.Spec.StorageCapacity != nil && *driver.Spec.StorageCapacity
-}
-
-// selectorForTopologies converts a StorageClass's allowedTopologies to a node selector. Nil means
-// all nodes.
-func selectorForTopologies(allowed []v1.TopologySelectorTerm) *v1.NodeSelector {
-	if len(allowed) == 0 {
-		return nil
-	}
-	all := &v1.NodeSelector{}
-	for _, term := range allowed {
-		var next v1.NodeSelectorTerm
-		for _, r := range term.MatchLabelExpressions {
-			next.MatchExpressions = append(next.MatchExpressions, v1.NodeSelectorRequirement{Key: r.Key, Operator: v1.NodeSelectorOpIn, Values: r.Values})
-		}
-		all.NodeSelectorTerms = append(all.NodeSelectorTerms, next)
-	}
-	return all
 }

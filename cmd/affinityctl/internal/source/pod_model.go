@@ -125,7 +125,7 @@ func (m *PodModel) Requests(d *manifest.Document, sample nextpod.Sample, copies 
 		template = &review.Template{Owner: d.Object, Path: path}
 		// The jobTemplate of a CronJob can name the class. FromObject reports a workload that cannot be decoded.
 		if request, err := review.NewTemplate(d.Object.Namespace, d.Object.Group, d.JSON); err == nil {
-			template.Child = request.Template.Child
+			template.Child, template.ClaimTemplates = request.Template.Child, request.Template.ClaimTemplates
 		}
 	}
 
@@ -346,6 +346,9 @@ func (m *PodModel) evaluate(request *review.Request) review.Verdict {
 	}
 
 	verdict := m.evaluator.Verdict(m.ctx, request)
+	if injection := verdict.Facts.Injection; injection != nil && injection.VolumesErr != nil {
+		m.note("a default class or a spread is assumed to be only a preference, because the volumes could not be read: " + injection.VolumesErr.Error())
+	}
 
 	// A snapshot without AffinityClasses is probably incomplete. If the Pod has a class or a problem, the verdict
 	// may only reflect the missing classes, so it is Unknown.
@@ -389,22 +392,12 @@ func (m *PodModel) loadPolicy(namespace string) error {
 	return err
 }
 
-// boundVolumes implements review.Options.BoundVolumes. For a snapshot that lacks claims or volumes, it returns no
-// error, but only the volumes that it has.
-func (m *PodModel) boundVolumes(_ context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
-	if unread := m.state.Unread(namespace, state.PersistentVolumeClaim, state.PersistentVolume); unread != nil && !m.isSnapshot() {
-		return nil, unread
-	}
-	return m.state.Placement().BoundVolumes(namespace, claims), nil
-}
-
 // setUpEvaluator creates the evaluator. From a cluster, it first reads the classes and exemptions.
 func (m *PodModel) setUpEvaluator() error {
 	options := evaluate.Options{Options: m.source.Settings.ReviewOptions(), Now: time.Now(), Running: true}
 	options.State = review.NotAsked{} // placement evaluates binary affinity itself
 	options.Admission = m.state
 	options.Nodes = m.state.Placement().NodeObjects
-	options.BoundVolumes = m.boundVolumes
 
 	if m.isSnapshot() {
 		options.Deployers = state.Fixed{State: m.state}

@@ -116,10 +116,10 @@ func reviewAll(ctx context.Context, e *evaluate.Evaluator, r *Admission) {
 
 		// The first Item of the batch is evaluated, and the others reuse its result if possible.
 		for _, it := range r.Items[starts[n]:starts[n+1]] {
-			isOtherReplica := it.Request != evaluated
+			isOtherReplica := it.Request != evaluated || hasClaimTemplates(it.Request)
 			if shared == nil || messageNamesPod(shared) || isOtherReplica && !holdsForReplicas {
 				subject := withLikelyPin(e.Cluster, r.Inventory, it.Subject)
-				subject = withChild(subject, children)
+				subject = withOwnClaims(withChild(subject, children))
 				var readVolumes bool
 				shared, readVolumes = reviewWithVolumes(ctx, e, r.Inventory, subject)
 				evaluated = it.Request
@@ -146,6 +146,9 @@ func reviewWithVolumes(ctx context.Context, e *evaluate.Evaluator, in *inventory
 		return reviewSubject(ctx, e, in, s), false
 	}
 	readVolumes = e.ReadsVolumes(func(watched *evaluate.Evaluator) { found = reviewSubject(ctx, watched, in, s) })
+	if readVolumes && !s.IsPod() {
+		reviewOrdinals(ctx, e, found)
+	}
 	return found, readVolumes
 }
 

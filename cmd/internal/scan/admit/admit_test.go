@@ -78,7 +78,7 @@ func run(t *testing.T, namespaceLabels string, objects []string, applied ...stri
 		in = in.WithApplied(*in.Kinds.Reduce(&edited[0]), true, func(*inventory.Subject) bool { return true })
 	}
 
-	e := evaluate.New(st, review.Files(manifest.NewIndex(documents...)), in.Kinds, evaluate.Options{Running: true, Options: review.Options{BoundVolumes: boundVolumes}})
+	e := evaluate.New(st, review.Files(manifest.NewIndex(documents...)), in.Kinds, evaluate.Options{Running: true})
 	result, err := admit.Run(t.Context(), e, in)
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/review"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
@@ -32,7 +33,8 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *It
 		request.Template.Owner.UID = ""
 	}
 
-	v := e.VerdictOnCreation(ctx, &request)
+	var v review.Verdict
+	readVolumes := e.ReadsVolumes(func(watched *evaluate.Evaluator) { v = watched.VerdictOnCreation(ctx, &request) })
 	hasViolation := v.HasViolation() // denied or only tolerated
 	if hasViolation && source.Governed {
 		return nil, nil
@@ -44,6 +46,9 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *It
 	edited.Request = &request
 	// NextVerdict differs from Verdict only for a gated Pod, and step 1 removed the gates.
 	edited.Review = &Review{Evaluated: &request, Verdict: &v, NextVerdict: &v}
+	if readVolumes {
+		reviewOrdinals(ctx, e, edited.Review)
+	}
 	edited.Replacement = &edited
 	// On the source of new Pods, older has a second meaning: no running Pod was built from this version of it.
 	// Without the flag, completePod could mistake a running Pod's old constraints for additions of other webhooks.

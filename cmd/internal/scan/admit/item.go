@@ -57,6 +57,9 @@ type Review struct {
 	// NextVerdict is the verdict on the next Pod. It differs from Verdict only for a Pod with scheduling gates.
 	NextVerdict *review.Verdict
 
+	// injections has, by ordinal, what the Pods of a StatefulSet's template get, if that depends on their volumes.
+	injections map[string]*affinityclass.Injection
+
 	top      inventory.Object // names the top-level owner below the release; zero if there is none
 	topOwner *lineage.Object  // that owner as it was read; nil if it could not be read
 }

@@ -250,8 +250,9 @@ func (r *Admission) applyClasses(pod *corev1.Pod, from *Item, with Variant, webh
 			delivered.TopologySpread = nil // a chart spreads by its own labels, if at all
 			delivered.Apply(pod)
 		}
-		if webhookMutates {
-			constraints.InjectRevision(pod, v.Facts.Injection)
+		// What the webhook adds to a Pod of the previous class does not apply once the chart has the next one.
+		if webhookMutates && len(next) == 0 {
+			constraints.InjectRevision(pod, from.Review.injectionFor(pod.Name))
 		}
 		return
 	}
@@ -275,7 +276,7 @@ func (r *Admission) applyClasses(pod *corev1.Pod, from *Item, with Variant, webh
 func (r *Admission) redelivery(from *Item) (previous, next []*affinityclass.Class) {
 	v := from.Review.NextVerdict
 	release := v.Facts.Release
-	isInjected := v.Facts.Injection != nil && from.Governed
+	isInjected := v.Facts.Injection != nil && from.Governed && v.Reason != review.ClassChanging
 	if release == nil || v.Reason == review.Exempt || isInjected {
 		return nil, nil
 	}

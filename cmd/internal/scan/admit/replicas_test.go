@@ -1,24 +1,13 @@
 package admit_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 )
-
-// boundVolumes binds only the claim of the second replica.
-func boundVolumes(_ context.Context, _ string, claims []string) ([]*corev1.PersistentVolume, error) {
-	if slices.Contains(claims, "data-app-1") {
-		return []*corev1.PersistentVolume{{}}, nil
-	}
-	return nil, nil
-}
 
 func TestRun_ReplicasShareAVerdictUnlessItMayDiffer(t *testing.T) {
 	replica := func(ordinal int) string {

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
@@ -89,7 +90,7 @@ func claimsOf(f *Fact) (claims []string) {
 func (d *Diagnosis) commonZones(namespace string, claims []string) (key string, common []string) {
 	for _, claim := range claims {
 		bound, _ := d.Lookups.BoundVolume(namespace, claim) // checkVolumes reports the error
-		if bound == nil || !volumes.IsPinned(bound) {
+		if bound == nil || !volume.IsPinned(bound) {
 			continue
 		}
 

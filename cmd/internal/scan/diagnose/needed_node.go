@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
@@ -92,7 +92,7 @@ func termsOfVolumes(d *Diagnosis, pod *corev1.Pod) (terms []corev1.NodeSelectorT
 		if bound == nil {
 			return nil
 		}
-		if !volumes.IsPinned(bound) {
+		if !volume.IsPinned(bound) {
 			continue
 		}
 

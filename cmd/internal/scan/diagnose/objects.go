@@ -39,6 +39,7 @@ func CheckPod(d *Diagnosis, it *admit.Item) {
 	checkHook(d, it)
 	checkReservedNode(d, it)
 	checkAgainstClass(d, it)
+	noteUnreadForInjection(d, it)
 	checkUnexplainedPending(d, it)
 	if !checkDrivers(d, it) {
 		checkUnboundClaims(d, it)
@@ -91,7 +92,7 @@ func checkAgainstClass(d *Diagnosis, it *admit.Item) {
 	failure := d.Restarts.Of(it).Failure
 	failsWithoutClass := failure != nil && failure.Blame == restart.BlameOther
 	isPendingAnyway := !isScheduled && failsWithoutClass && !d.remedies[it].ByPolicy
-	if !isPendingAnyway || it.IsDaemonPod() {
+	if (!isPendingAnyway || it.IsDaemonPod()) && !yieldsToVolumes(it) {
 		checkVolumes(d, it, limit, it.Claims)
 	}
 }
@@ -121,6 +122,9 @@ func CheckTemplate(d *Diagnosis, it *admit.Item) {
 		checkClassNodes(d, it, limit)
 	}
 	CheckUnmountedClaims(d, it)
+	if !it.Workload.HasPods() || it.TemplateOf.ReplacesPods {
+		noteUnreadForInjection(d, it)
+	}
 }
 
 // keepsWrongClassName reports whether a Job that has an owner is denied for a class name that it has copied from that

@@ -11,7 +11,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
@@ -20,7 +19,7 @@ import (
 // after a scale-down. Call CheckPod for all Pods first, because it records which claims are in use.
 func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	limit := d.LimitOf(it)
-	if !limit.HasClasses() {
+	if !limit.HasClasses() || yieldsToVolumes(it) {
 		return
 	}
 
@@ -38,6 +37,20 @@ func CheckUnmountedClaims(d *Diagnosis, it *admit.Item) {
 	})
 	slices.Sort(claims)
 	checkVolumes(d, it, limit, slices.Compact(claims))
+}
+
+// yieldsToVolumes reports whether the class of a Pod or template is a default that no Pod gets if its volume is elsewhere.
+func yieldsToVolumes(it *admit.Item) bool {
+	injection := it.Current().NextInjection()
+	return injection != nil && injection.YieldsToVolumes
+}
+
+// noteUnreadForInjection notes a gap if the next Pod may get more of its class than predicted, because its volumes were
+// not read.
+func noteUnreadForInjection(d *Diagnosis, it *admit.Item) {
+	if injection := it.NextInjection(); it.Governed && injection != nil && injection.VolumesErr != nil {
+		d.addGap(CheckVolumes, injection.VolumesErr)
+	}
 }
 
 // checkVolumes finds the claims whose bound volumes cannot be reached from the allowed nodes. Besides adding
@@ -65,7 +78,7 @@ func checkVolumes(d *Diagnosis, it *admit.Item, limit nodelimit.Limit, claims []
 		if found {
 			d.add(volumeFact(d, it, limit, &conflict))
 			d.Stranded[it.Object] = cmp.Or(d.Stranded[it.Object], &conflict)
-		} else if missing := d.Cluster.UnreadNodes(); missing != nil && volumes.IsPinned(bound) {
+		} else if missing := d.Cluster.UnreadNodes(); missing != nil && volume.IsPinned(bound) {
 			unread = missing // only a node shows which class a hostname belongs to
 		}
 	}
@@ -94,7 +107,7 @@ func checkUnboundClaims(d *Diagnosis, it *admit.Item) {
 func hasPinnedVolume(d *Diagnosis, pod *corev1.Pod) bool {
 	return slices.ContainsFunc(inventory.ClaimsOf(&pod.Spec), func(claim string) bool {
 		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
-		return bound != nil && volumes.IsPinned(bound)
+		return bound != nil && volume.IsPinned(bound)
 	})
 }
 

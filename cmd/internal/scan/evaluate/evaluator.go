@@ -94,8 +94,8 @@ type Options struct {
 // was created with. The State must not change during an evaluation.
 func New(s *state.State, begin review.Begin, kinds inventory.Kinds, options Options) *Evaluator {
 	cache := newVolumeCache(s, options.Objects)
-	if options.BoundVolumes == nil && options.Objects != nil {
-		options.BoundVolumes = cache.BoundVolumes
+	if options.Storage == nil {
+		options.Storage = volumes.Storage{State: s, Cache: cache}
 	}
 	options.Binary = s.Options().Binary
 	options.ReservedNodes = s.Options().Scope.ReservedNodes

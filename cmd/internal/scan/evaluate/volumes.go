@@ -10,12 +10,13 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-// newVolumeCache returns an empty cache of the claims and volumes in objects, which may be nil. If files hold no claim at
-// all, the claims count as unread.
+// newVolumeCache returns an empty cache of the claims and volumes in objects, which may be nil. If files hold no object of
+// a kind at all, the kind counts as unread.
 func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 	files, isFiles := objects.(inventory.FileObjects)
 	if objects != nil && !isFiles {
@@ -24,7 +25,7 @@ func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 
 	cache := &volumes.Cache{}
 	cache.List = func(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
-		if kind == state.PersistentVolumeClaim && len(files[kind]) == 0 {
+		if len(files[kind]) == 0 && (kind == state.PersistentVolumeClaim || s.Count(kind) == 0) {
 			return &state.Unread{Kind: kind, Reason: fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)}
 		}
 		return files.List(ctx, kind, namespace, visit)
@@ -39,19 +40,10 @@ func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 // of a Pod. The verdict may then not hold for a Pod that has other claims. One verdict can take several reviews, and
 // those that it discards count too.
 func (e *Evaluator) ReadsVolumes(run func(*Evaluator)) bool {
-	read := e.Options.BoundVolumes
-	if read == nil {
-		run(e)
-		return false
-	}
-
 	var wasRead atomic.Bool
 	watch := func(original *Evaluator) *Evaluator {
 		watched := *original
-		watched.Options.BoundVolumes = func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error) {
-			wasRead.Store(true)
-			return read(ctx, namespace, claims)
-		}
+		watched.Options.Storage = watchedStorage{Storage: e.Options.Storage, wasRead: &wasRead}
 		watched.Reviewer, watched.exemptAllReviewer = watched.newReviewers()
 		return &watched
 	}
@@ -62,4 +54,16 @@ func (e *Evaluator) ReadsVolumes(run func(*Evaluator)) bool {
 	}
 	run(watched)
 	return wasRead.Load()
+}
+
+// watchedStorage records whether a claim is read. The other reads follow from a claim, or from a template that all
+// replicas share.
+type watchedStorage struct {
+	volume.Storage
+	wasRead *atomic.Bool
+}
+
+func (w watchedStorage) Claim(ctx context.Context, namespace, name string) (*corev1.PersistentVolumeClaim, error) {
+	w.wasRead.Store(true)
+	return w.Storage.Claim(ctx, namespace, name)
 }

@@ -1,4 +1,4 @@
-// Package fixed provides a policy source for tests that always returns the same snapshot.
+// Package fixed provides data sources for tests that always return the same objects.
 package fixed
 
 import (

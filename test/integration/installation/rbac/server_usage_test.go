@@ -167,7 +167,8 @@ func checkPublishedSettings(t *testing.T, world *platform.Platform) {
 	}
 }
 
-// spreadPodWithNewClaim creates a Pod whose spread depends on the StorageClass of its claim.
+// spreadPodWithNewClaim creates a Pod whose spread depends on the StorageClass of its claim, and one whose volume is
+// not in the cache.
 func spreadPodWithNewClaim(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	const namespace = "spread"
@@ -179,6 +180,9 @@ func spreadPodWithNewClaim(t *testing.T, world *platform.Platform) {
 		`{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: late}, provisioner: example.com/none, volumeBindingMode: WaitForFirstConsumer}`,
 		`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db, namespace: spread},
 		  spec: {storageClassName: late, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`,
+		`{apiVersion: v1, kind: Pod, metadata: {name: uncached, namespace: spread, labels: {affinity.cozystack.io/workload: db}, annotations: {affinity.cozystack.io/class: spread}},
+		  spec: {containers: [{name: main, image: app}], volumes: [{name: data, ephemeral: {volumeClaimTemplate:
+		  {spec: {volumeName: uncached, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]}}`,
 	} {
 		object := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(text), object); err != nil {

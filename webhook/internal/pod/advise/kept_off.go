@@ -8,6 +8,7 @@ import (
 	"k8s.io/component-helpers/storage/volume"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	classvolume "github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
@@ -60,13 +61,15 @@ func NeededReservation(d *gather.Description) *affinityclass.Class {
 		return nil
 	}
 
-	var bound []*corev1.PersistentVolume
+	var locations []classvolume.Location
 	if d.Lookups.Volumes != nil {
-		bound, _ = d.Lookups.Volumes() // an unread volume causes no warning
+		locations, _ = d.Lookups.Volumes() // an unread volume causes no warning
 	}
 	suits := func(matcher *nodeMatcher, node *corev1.Node) bool {
-		isElsewhere := func(v *corev1.PersistentVolume) bool { return volume.CheckNodeAffinity(v, node.Labels) != nil }
-		return matcher.match(node) == noMismatch && !slices.ContainsFunc(bound, isElsewhere)
+		isElsewhere := func(l classvolume.Location) bool {
+			return l.Volume != nil && volume.CheckNodeAffinity(l.Volume, node.Labels) != nil
+		}
+		return matcher.match(node) == noMismatch && !slices.ContainsFunc(locations, isElsewhere)
 	}
 
 	nodes := d.Caches.Nodes()

@@ -51,7 +51,7 @@ func describeWait(o *Outcome, wait decide.Wait) (cause string, fixes []fix.Fix) 
 
 	switch wait.Cause {
 	case decide.ReadFailed:
-		return "its owners or the policy could not be read", []fix.Fix{byAdmin(fix.Inspect, "if that lasts, read the server's log")}
+		return "its owners, its volumes or the policy could not be read", []fix.Fix{byAdmin(fix.Inspect, "if that lasts, read the server's log")}
 	case decide.TenantMissing:
 		return "the Tenant of its namespace, or a parent of that Tenant, does not exist", verdict.ByAdmin("let the restore finish, or create the Tenant")
 	case decide.ReleaseClassUnset:

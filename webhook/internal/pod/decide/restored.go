@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -24,7 +25,7 @@ type WaitCause int
 // The causes.
 const (
 	NoCause           WaitCause = iota // the Pod can start
-	ReadFailed                         // its owners or the policy could not be read
+	ReadFailed                         // its owners, its volumes or the policy could not be read
 	TenantMissing                      // the Tenant of its namespace, or one above it, does not exist
 	ReleaseClassUnset                  // the class of its release is not known yet
 	ClassMissing                       // its class does not exist
@@ -45,9 +46,10 @@ type Wait struct {
 
 // Injected is what injection would make of a restored Pod.
 type Injected struct {
-	Pod     *decoded.Pod
-	Classes []*affinityclass.Class // the classes that injection has applied
-	Err     error                  // why it could not apply them
+	Pod        *decoded.Pod
+	Classes    []*affinityclass.Class // the classes that injection has applied
+	Err        error                  // why it could not apply them
+	VolumesErr error                  // why it could not read the Pod's volumes
 }
 
 // ErrTermsCannotChange means that a Pod needs other node affinity terms than an update can give it.
@@ -59,7 +61,7 @@ var errOldConstraints = errors.New("the Pod has node constraints from its backup
 // injected Pod.
 func FindWait(d *gather.Description, injected Injected, admitted bool) Wait {
 	// 1. Something that decides its class is missing.
-	if err := TransientError(d); err != nil {
+	if err := cmp.Or(TransientError(d), injected.VolumesErr); err != nil {
 		return Wait{Cause: ReadFailed, Err: err}
 	}
 	switch {

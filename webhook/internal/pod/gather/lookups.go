@@ -9,13 +9,12 @@ import (
 	nodev1 "k8s.io/api/node/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
 
 // ErrNoNodes is the error of a node lookup if the input has no Nodes at all.
 var ErrNoNodes = errors.New("no Nodes were read")
-
-var errClaimsUnknown = errors.New("the Pod's claims were not decoded")
 
 // nodeSource says where a node lookup starts.
 type nodeSource int
@@ -59,23 +58,40 @@ func (r *Reads) readNode(name string, source nodeSource) (*corev1.Node, error) {
 	return node, nil
 }
 
-// volumeLookup returns Lookups.Volumes. It is nil if the Pod has no claims, or if volumes cannot be read.
-func (r *Reads) volumeLookup(pod *decoded.Pod) func() ([]*corev1.PersistentVolume, error) {
-	claims := pod.Spec.Claims
-	if len(claims) == 0 || r.from.BoundVolumes == nil {
+// volumeLookup returns Lookups.Volumes. The cached and the live description of a request share it.
+func (r *Reads) volumeLookup(req *Request) func() ([]volume.Location, error) {
+	if len(req.Pod.Spec.Claims) == 0 {
 		return nil
 	}
-	return sync.OnceValues(func() ([]*corev1.PersistentVolume, error) {
-		var names []string
-		for _, mounted := range claims {
-			names = append(names, mounted.Claim.Name)
+	if r.volumesOf != req {
+		r.volumesOf = req
+		r.volumes = sync.OnceValues(func() ([]volume.Location, error) { return r.locateVolumes(req) })
+	}
+	return r.volumes
+}
+
+// locateVolumes reads the location of each of a Pod's claims.
+func (r *Reads) locateVolumes(req *Request) ([]volume.Location, error) {
+	claims := req.Pod.Spec.Claims
+	if len(claims) > decoded.MaxClaims {
+		return []volume.Location{{Binding: volume.Independent}}, nil
+	}
+
+	locations := make([]volume.Location, len(claims))
+	for i, mounted := range claims {
+		name, template := mounted.Claim.Name, mounted.Template(req.Template)
+		var err error
+		switch {
+		case name == "" && template == nil: // a disk without a claim, or volumes that were not decoded
+			locations[i].Binding = volume.Independent
+		case r.from.Storage != nil:
+			locations[i], err = volume.Locate(r.ctx, r.from.Storage, r.namespace, name, template)
 		}
-		// An empty name stands for a volume that names no claim, or for volumes that were not decoded.
-		if len(names) > decoded.MaxClaims || slices.Contains(names, "") {
-			return nil, errClaimsUnknown
+		if err != nil {
+			return nil, err
 		}
-		return r.from.BoundVolumes(r.ctx, r.namespace, names)
-	})
+	}
+	return locations, nil
 }
 
 // cachedNode returns a node from the cache, or nil if it is not there. The only error is ErrNoNodes.

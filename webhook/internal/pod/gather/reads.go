@@ -8,6 +8,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/sources"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -15,17 +16,17 @@ import (
 
 // Gatherer holds the data sources of Pod reviews. review.Options documents them.
 type Gatherer struct {
-	Settings     Settings
-	Owners       sources.Begin
-	Policies     sources.Policies
-	Deployers    sources.Deployers // may be nil
-	State        sources.State     // nil turns off the check of required binary affinity
-	Admission    podmodel.Source
-	Nodes        func() []*corev1.Node
-	Node         func(name string) *corev1.Node
-	ReadNode     func(ctx context.Context, namespace, name string) (*corev1.Node, error)
-	BoundVolumes func(ctx context.Context, namespace string, claims []string) ([]*corev1.PersistentVolume, error)
-	IsAdmin      func(ctx context.Context, namespace string, user decoded.Creator) bool
+	Settings  Settings
+	Owners    sources.Begin
+	Policies  sources.Policies
+	Deployers sources.Deployers // may be nil
+	State     sources.State     // nil turns off the check of required binary affinity
+	Admission podmodel.Source
+	Nodes     func() []*corev1.Node
+	Node      func(name string) *corev1.Node
+	ReadNode  func(ctx context.Context, namespace, name string) (*corev1.Node, error)
+	Storage   volume.Storage // may be nil
+	IsAdmin   func(ctx context.Context, namespace string, user decoded.Creator) bool
 	// ReplacedPolicies is nil if no denial asks for a retry.
 	ReplacedPolicies func() []*policy.Snapshot
 	// RecordedNeighbours, if set, is used in place of State when a review is replayed.
@@ -49,6 +50,9 @@ type Reads struct {
 	isAdmin   *bool          // nil until IsAdmin is called
 
 	livePolicy *policy.Snapshot // the result of the last call of readLivePolicy
+
+	volumes   func() ([]volume.Location, error) // the result of the last call of volumeLookup
+	volumesOf *Request                          // the argument of that call
 }
 
 // Begin starts a review in a namespace.
@@ -129,7 +133,7 @@ func (r *Reads) describe(req *Request, get lineage.Getter) *Description {
 
 	d := Describe(req, &r.from.Settings, outcome)
 	d.Caches = r.from.caches()
-	d.Lookups = Lookups{Node: r.nodeLookup(fromCache), Volumes: r.volumeLookup(&req.Pod)}
+	d.Lookups = Lookups{Node: r.nodeLookup(fromCache), Volumes: r.volumeLookup(req)}
 	if d.Owners.Unresolved && r.from.Deployers != nil {
 		d.Lookups.Deployers = sync.OnceValues(func() ([]*lineage.Object, error) { return r.from.Deployers.Deploying(r.ctx, r.namespace) })
 	}

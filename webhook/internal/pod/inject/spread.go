@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -19,32 +20,40 @@ import (
 // may tie the Pod to one topology domain. Two hard rules that disagree would leave the Pod Pending. It edits
 // injection in place, and records the responsible field in SpreadRelaxedBy.
 func relaxSpread(d *gather.Description, injection *affinityclass.Injection) {
-	isHard := func(c corev1.TopologySpreadConstraint) bool { return c.WhenUnsatisfiable == corev1.DoNotSchedule }
 	if injection == nil || !slices.ContainsFunc(injection.TopologySpread, isHard) {
 		return
 	}
 
-	injection.SpreadRelaxedBy = domainTie(d)
-	if injection.SpreadRelaxedBy == "" {
-		return
-	}
+	injection.SpreadRelaxedBy, injection.VolumesErr = domainTie(d)
+	isTied := injection.SpreadRelaxedBy != ""
+	// Kueue adds the selector of a flavor before it removes its gate, which may leave fewer domains than minDomains.
+	mayLoseDomains := d.Gated() && isQueued(d)
 
 	for i := range injection.TopologySpread {
 		constraint := &injection.TopologySpread[i]
-		constraint.WhenUnsatisfiable = corev1.ScheduleAnyway
-		constraint.MinDomains = nil // minDomains is valid only with DoNotSchedule
+		if isTied {
+			constraint.WhenUnsatisfiable = corev1.ScheduleAnyway
+		}
+		if isTied || mayLoseDomains {
+			constraint.MinDomains = nil // it is valid only with DoNotSchedule
+		}
 	}
 }
 
-// domainTie returns a field that may tie the Pod to a domain, or "".
-func domainTie(d *gather.Description) string {
+func isHard(c corev1.TopologySpreadConstraint) bool {
+	return c.WhenUnsatisfiable == corev1.DoNotSchedule
+}
+
+// domainTie returns a field that may tie the Pod to a domain, or "". The error is a failed read, if that is the only
+// reason for the field.
+func domainTie(d *gather.Description) (string, error) {
 	if field := constraintTie(d); field != "" {
-		return field
+		return field, nil
 	}
-	if !volumesFollowPod(d) {
-		return "spec.volumes"
+	if mayTie, err := volumesMayTie(d); mayTie {
+		return volumesField, err
 	}
-	return ""
+	return "", nil
 }
 
 // constraintTie is like domainTie, but ignores the Pod's volumes, so it needs no API read.
@@ -53,27 +62,34 @@ func constraintTie(d *gather.Description) string {
 		return field
 	}
 
-	// Required binary affinity ties the Pod too. Its affinity terms are not in the spec yet, so test the annotation.
-	binary := d.Binary.Value
-	if len(binary.RequireWith) > 0 || len(binary.RequireWithout) > 0 {
+	// A tag that its node must have ties the Pod too. Its affinity terms are not in the spec yet, so test the annotation.
+	if len(d.Binary.Value.RequireWith) > 0 {
 		return "metadata.annotations[" + binaryaffinity.Annotation + "]"
 	}
 	return ""
 }
 
-// volumesFollowPod reports whether the Pod's volumes will be created wherever it is scheduled. That needs each
-// claim to be unbound, and to belong to this Pod alone: the first Pod of a shared claim decides for all others.
-func volumesFollowPod(d *gather.Description) bool {
-	for _, volume := range d.Pod.Spec.Claims {
-		if !decoded.IsOwnClaim(volume.Claim.Name, &d.Pod, d.Template) {
-			return false
+// volumesMayTie reports whether a volume of the Pod is, or may be created, in some domains only. With true, it also
+// returns the failed read because of which that cannot be ruled out, if any.
+func volumesMayTie(d *gather.Description) (bool, error) {
+	if d.Lookups.Volumes == nil {
+		return false, nil
+	}
+	locations, err := d.Lookups.Volumes()
+	if err != nil {
+		return true, err
+	}
+
+	for i, location := range locations {
+		// The first Pod of a shared claim that is not bound yet chooses the domain for all others.
+		mounted := d.Pod.Spec.Claims[i]
+		isOwn := mounted.Ephemeral != nil || decoded.IsOwnClaim(mounted.Claim.Name, &d.Pod, d.Template)
+		othersMayChoose := !isOwn && location.Binding != volume.Placed
+		if location.IsLimited() || location.Binding == volume.Independent || othersMayChoose {
+			return true, nil
 		}
 	}
-	if d.Lookups.Volumes == nil { // the Pod has no claims, or this reviewer reads no volumes and assumes that none is bound
-		return true
-	}
-	bound, err := d.Lookups.Volumes()
-	return err == nil && len(bound) == 0
+	return false, nil
 }
 
 // recordedPeers returns the labels that select a Pod's peers, which are the Pods that it is spread against. Injection

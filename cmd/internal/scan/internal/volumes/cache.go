@@ -1,10 +1,9 @@
-// Package volumes reads the bound claims of a scan and their volumes, each at most once.
+// Package volumes reads the claims of a scan, their volumes and the StorageClasses, each at most once.
 package volumes
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -37,13 +37,18 @@ type Cache struct {
 	claims     map[string]*listedClaims            // by namespace; "" has the error of listing all
 	volumes    map[string]*corev1.PersistentVolume // by name; nil until they are listed
 	volumesErr error
+
+	listClasses sync.Once
+	classes     []*storagev1.StorageClass
+	classesErr  error
 }
 
 type listedClaims struct {
-	volumeNames map[string]string       // by claim; empty if the claim is not bound
-	byPrefix    map[string][]string     // names of bound claims, by the name without its trailing digits
-	byOwner     map[claimOwner][]string // names of bound claims
-	reusable    []string                // names of bound claims that are neither being deleted nor owned by a Pod
+	volumeNames map[string]string                        // by claim; empty if the claim is not bound
+	unsettled   map[string]*corev1.PersistentVolumeClaim // the claims that are not bound, or are being deleted
+	byPrefix    map[string][]string                      // names of bound claims, by the name without its trailing digits
+	byOwner     map[claimOwner][]string                  // names of bound claims
+	reusable    []string                                 // names of bound claims that are neither being deleted nor owned by a Pod
 	err         error
 }
 
@@ -93,7 +98,18 @@ func (c *Cache) loadClaims(ctx context.Context, namespace string) {
 }
 
 func newListedClaims() *listedClaims {
-	return &listedClaims{volumeNames: map[string]string{}, byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{}}
+	return &listedClaims{
+		volumeNames: map[string]string{}, unsettled: map[string]*corev1.PersistentVolumeClaim{},
+		byPrefix: map[string][]string{}, byOwner: map[claimOwner][]string{},
+	}
+}
+
+// claim returns a claim, or nil. Of a bound one, only the name of its volume is kept.
+func (l *listedClaims) claim(name string) *corev1.PersistentVolumeClaim {
+	if claim := l.unsettled[name]; claim != nil || l.volumeNames[name] == "" {
+		return claim
+	}
+	return &corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{VolumeName: l.volumeNames[name]}}
 }
 
 func (l *listedClaims) add(d *manifest.Document) error {
@@ -109,6 +125,12 @@ func (l *listedClaims) add(d *manifest.Document) error {
 	err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
 	name := d.Object.Name
 	l.volumeNames[name] = claim.Spec.VolumeName
+	if err == nil && (claim.Spec.VolumeName == "" || claim.Metadata.DeletionTimestamp != "") {
+		whole := &corev1.PersistentVolumeClaim{}
+		_, err = state.Decode(d.JSON, whole)
+		state.Lookup(state.PersistentVolumeClaim).Strip(state.Options{}, whole)
+		l.unsettled[name] = whole
+	}
 	if claim.Spec.VolumeName == "" {
 		return err
 	}
@@ -153,6 +175,15 @@ func (c *Cache) BoundVolume(ctx context.Context, namespace, claim string) (*core
 		return nil, listed.err
 	}
 
+	pv, err := c.volume(ctx, name)
+	if pv == nil && err == nil {
+		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name) // truncated to the longest valid name
+	}
+	return pv, err
+}
+
+// volume returns a volume, or nil if it does not exist.
+func (c *Cache) volume(ctx context.Context, name string) (*corev1.PersistentVolume, error) {
 	if c.Decoded != nil {
 		if pv := c.Decoded(name); pv != nil {
 			return pv, nil
@@ -173,26 +204,7 @@ func (c *Cache) BoundVolume(ctx context.Context, namespace, claim string) (*core
 			return nil
 		})
 	}
-
-	if c.volumes[name] == nil && c.volumesErr == nil {
-		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name) // truncated to the longest valid name
-	}
 	return c.volumes[name], c.volumesErr
-}
-
-// BoundVolumes implements review.Options.BoundVolumes. If the input files contain no claims or no volumes
-// (state.ErrNotInFiles), the claims count as not bound.
-func (c *Cache) BoundVolumes(ctx context.Context, namespace string, claims []string) (volumes []*corev1.PersistentVolume, _ error) {
-	for _, claim := range claims {
-		volume, err := c.BoundVolume(ctx, namespace, claim)
-		if err != nil && !errors.Is(err, state.ErrNotInFiles) {
-			return nil, err
-		}
-		if volume != nil {
-			volumes = append(volumes, volume)
-		}
-	}
-	return volumes, nil
 }
 
 // Retained returns the bound claims that an object owns, and those whose name is one of the prefixes followed
@@ -203,13 +215,4 @@ func (c *Cache) Retained(ctx context.Context, owner *lineage.Object, prefixes []
 		claims = append(claims, listed.byPrefix[prefix]...)
 	}
 	return append(claims, listed.byOwner[claimOwner{owner.GroupKind, owner.Name}]...), listed.err
-}
-
-// IsPinned reports whether only some nodes can mount a volume.
-func IsPinned(pv *corev1.PersistentVolume) bool {
-	zoneLabels := []string{corev1.LabelTopologyZone, corev1.LabelTopologyRegion, corev1.LabelFailureDomainBetaZone, corev1.LabelFailureDomainBetaRegion}
-	if pv.Spec.NodeAffinity != nil && pv.Spec.NodeAffinity.Required != nil {
-		return true
-	}
-	return slices.ContainsFunc(zoneLabels, func(key string) bool { return pv.Labels[key] != "" })
 }
