@@ -17,7 +17,6 @@ kind: AffinityClass
 metadata: {name: gpu}
 spec:
   nodeSelector: {pool: gpu}
-  tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
   exclusive:
     taints: [{key: gpu, effect: NoSchedule}]
 ---
