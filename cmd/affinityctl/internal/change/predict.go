@@ -82,7 +82,7 @@ func (c *Change) Evaluate(ctx context.Context, in *source.Inventory) (*Evaluatio
 	return &Evaluation{
 		Report:     report,
 		Policies:   likely.policies,
-		Caveats:    likely.caveats,
+		Caveats:    slices.Concat(likely.caveats, WriterCaveats(ctx, in.Evaluator, likely.applications...)),
 		WhyUnclear: describeUnclear(likely.unclear, in.Snapshot != nil),
 		change:     c,
 		likely:     likely,

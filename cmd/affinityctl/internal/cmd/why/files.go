@@ -78,6 +78,7 @@ func (e *explainer) explainFiles(report *Report, documents []manifest.Document) 
 			return d.WrapError(err)
 		}
 	}
+	report.Notes = append(report.Notes, change.WriterCaveats(e.ctx, e.inventory.Evaluator, subjects...)...)
 	return nil
 }
 
