@@ -7,6 +7,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// The phrases that follow AddOwnerKinds in the rejection of a class on an unreadable kind.
+const (
+	WithOtherOwnerKinds   = "with any other kinds through which its operator creates Pods"
+	RemoveUnreadableClass = "if this kind owns no Pods, remove the annotation affinity.cozystack.io/class"
+)
+
 // AddOwnerKinds returns the fix that lets the server read the resources as owners. The message of the chart's
 // readable-owner.yaml has the same words.
 func AddOwnerKinds(resources ...schema.GroupResource) Fix {

@@ -2,6 +2,7 @@ package cmd_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,6 +29,39 @@ func TestStatus_ShowsDenialUntilTheNextAttempt(t *testing.T) {
 		_, out, errs := clitest.Invoke(t, batchPool("", denialEvent("cert-manager.io/v1", "Certificate", "www", age)), "status", "--snapshot", "-")
 		if strings.HasPrefix(out, "Pods were denied recently") != want || strings.Contains(out, "Certificate shop/www") != want {
 			t.Errorf("after %s, want the denial shown: %t\n%s%s", age, want, out, errs)
+		}
+	}
+}
+
+func TestStatus_ShowsDeniedHelper(t *testing.T) {
+	t.Parallel()
+	const spec = "{containers: [{name: a}], nodeSelector: {%s}}"
+	driver := clitest.Object("v1", "Pod", "app", "", "spec: {containers: [{name: a}], nodeName: plain}")
+	machine := func(metadata, selector string) string {
+		return clitest.Object("kubevirt.io/v1", "VirtualMachine", "app", metadata, "spec: {template: {spec: "+fmt.Sprintf(spec, selector)+"}}")
+	}
+	deployment := clitest.Object("apps/v1", "Deployment", "app", "", "spec: {replicas: 0, template: {spec: "+fmt.Sprintf(spec, "")+"}}")
+
+	for name, tt := range map[string]struct {
+		owner, apiVersion, kind string
+		isOnOwner, want         bool
+	}{
+		"the executor of a driver":       {driver, "v1", "Pod", true, true},
+		"an earlier Pod of that name":    {driver, "v1", "Pod", false, false},
+		"the importer of a machine":      {machine("", ""), "kubevirt.io/v1", "VirtualMachine", true, true},
+		"the template shows the denial":  {machine("annotations: {affinity.cozystack.io/class: pool}", "pool: other"), "kubevirt.io/v1", "VirtualMachine", true, false},
+		"a Deployment that lacks no Pod": {deployment, "apps/v1", "Deployment", true, false},
+	} {
+		event := denialEvent(tt.apiVersion, tt.kind, "app", 0)
+		if tt.isOnOwner {
+			uid := regexp.MustCompile(`uid: [^,}]+`).FindString(tt.owner)
+			event = strings.Replace(event, "involvedObject: {", "involvedObject: {"+uid+", ", 1)
+		}
+
+		world := poolWorld("", sizedNode("plain", "pool: p", ""), tt.owner, event)
+		_, out, errs := clitest.Invoke(t, world, "status", "--snapshot", "-")
+		if strings.Contains(out, "PodsDenied") != tt.want || strings.HasPrefix(out, "Pods were denied recently") != tt.want || out == "" {
+			t.Errorf("%s: want the denial shown: %t\n%s%s", name, tt.want, out, errs)
 		}
 	}
 }
@@ -69,6 +103,24 @@ func TestStatus_ShowsDeniedHookOfFailedRelease(t *testing.T) {
 			_, out, errs := clitest.Invoke(t, world, strings.Fields(command+" -n shop --snapshot -")...)
 			if strings.Contains(out, "the server denied one of its Pods") != tt.want || strings.HasPrefix(out, "No problems") && tt.want {
 				t.Errorf("%s: %s: want the denial shown: %t\n%s%s", name, command, tt.want, out, errs)
+			}
+		}
+	}
+}
+
+func TestWhy_NamesSchedulingGates(t *testing.T) {
+	t.Parallel()
+	const restore = "{name: affinity.cozystack.io/restore}"
+	for gates, want := range map[string]string{
+		restore:                     "for the scheduling gate affinity.cozystack.io/restore",
+		"{name: queue}, " + restore: "for the scheduling gates affinity.cozystack.io/restore, queue",
+	} {
+		spec := "schedulingGates: [" + gates + "]"
+		world := batchPool("", setWithPod("", spec, "", spec))
+		for _, object := range []string{"pod/app-0", "statefulset/app"} {
+			_, out, errs := clitest.Invoke(t, world, "why", object, "-n", "shop", "--snapshot", "-")
+			if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+				t.Errorf("%s: want %q:\n%s%s", object, want, out, errs)
 			}
 		}
 	}

@@ -1,55 +1,127 @@
 package cmd_test
 
 import (
+	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
-// The server of these scenarios may read only the built-in workloads.
-func TestStatus_UnreadableOwner(t *testing.T) {
-	t.Parallel()
-	const (
-		restricted = "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: dc1}"
-		warns      = "labels: {affinity.cozystack.io/enforce: warn}, annotations: {affinity.cozystack.io/default-class: dc1}"
-	)
-	database := func(metadata, pod string) string {
-		return clitest.Object("postgresql.cnpg.io/v1", "Cluster", "db", metadata, "spec: {affinity: {"+pod+"}}") + "\n---\n" +
-			clitest.Object("v1", "Pod", "db-1", clitest.OwnedBy("postgresql.cnpg.io/v1", "Cluster", "db"), "spec: {nodeName: n1, containers: [{name: a}], "+pod+"}")
+const (
+	victoriaMetrics = "operator.victoriametrics.com/v1"
+	prometheus      = "monitoring.coreos.com/v1"
+)
+
+// skipsWholeGroups is what the policy readable-owner of release 0.16.0 skips.
+var skipsWholeGroups = settings.Resources{"operator.victoriametrics.com": {"*"}, "monitoring.coreos.com": {"*"}}
+
+// ownersCluster returns a cluster whose server may read no custom resource. Its class pool has the node p1.
+func ownersCluster(t *testing.T, unchecked settings.Resources, objects ...string) *apiserver.Server {
+	t.Helper()
+	published := clitest.SettingsConfigMap(t, clitest.RecommendedSettings())
+	if unchecked != nil {
+		text, err := json.Marshal(unchecked)
+		if err != nil {
+			t.Fatal(err)
+		}
+		published = strings.Replace(published, `"metadata":{`, fmt.Sprintf(`"metadata":{"annotations":{"webhook.affinity.cozystack.io/unchecked-kinds":%q},`, text), 1)
 	}
-	const inClass = "nodeSelector: {zone: dc1}"
+
+	cluster := apiserver.New(t, published)
+	for kind, version := range map[string]string{"VTAgent": victoriaMetrics, "VMRule": victoriaMetrics, "ServiceMonitor": prometheus, "Ledger": "example.org/v1"} {
+		cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind(version, kind), Resource: strings.ToLower(kind) + "s"})
+	}
+	clitest.AddAll(t, cluster, strings.Join(append(objects,
+		"{apiVersion: v1, kind: Namespace, metadata: {name: shop}}",
+		"{apiVersion: v1, kind: Namespace, metadata: {name: lenient, labels: {affinity.cozystack.io/enforce: warn}}}",
+		clitest.Class("pool", inPool), sizedNode("p1", "pool: p", ""), sizedNode("other", "pool: other", ""),
+		clitest.Class("empty", "nodeSelector: {pool: none}"),
+	), "\n---\n"))
+	return cluster
+}
+
+// ownerFindings returns the result, reason and object of each finding of the check owners that names an object, or
+// that could not be checked.
+func ownerFindings(t *testing.T, cluster *apiserver.Server) (found []string) {
+	t.Helper()
+	var report status.Report
+	clitest.InvokeJSON(t, "", &report, "status", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	for _, check := range report.Checks {
+		for _, f := range check.Findings {
+			switch {
+			case check.Name != "owners":
+			case f.Object != nil:
+				found = append(found, fmt.Sprintf("%s %s %s/%s", f.Result, f.Reason, f.Object.Kind, f.Object.Name))
+			case f.Reason == "Unread":
+				found = append(found, fmt.Sprintf("%s %s", f.Result, f.Message))
+			}
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+func resourceWithClass(apiVersion, kind, name, class, metadata string) string {
+	return clitest.Object(apiVersion, kind, name, "annotations: {affinity.cozystack.io/class: '"+class+"'}, "+metadata, "spec: {}")
+}
+
+func TestStatus_ListsObjectsThatThisVersionRejects(t *testing.T) {
+	t.Parallel()
+	objects := []string{
+		resourceWithClass(prometheus, "ServiceMonitor", "named", "pool", ""),
+		resourceWithClass(prometheus, "ServiceMonitor", "unnamed", "", ""),
+		resourceWithClass(prometheus, "ServiceMonitor", "copy", "pool", clitest.OwnedBy("example.org/v1", "Ledger", "books")),
+		strings.Replace(resourceWithClass(prometheus, "ServiceMonitor", "warned", "pool", ""), "namespace: shop", "namespace: lenient", 1),
+		resourceWithClass(victoriaMetrics, "VMRule", "converted", "pool", ""),
+		resourceWithClass(victoriaMetrics, "VTAgent", "traces", "pool", ""),
+		resourceWithClass("example.org/v1", "Ledger", "books", "pool", ""), // every version rejects it
+	}
+	const agent = "Warning KindUnreadable VTAgent/traces"
+
 	for name, tt := range map[string]struct {
-		scenario
-		want status.Result
-		code int
+		unchecked settings.Resources
+		forbidden string
+		want      []string
 	}{
-		"it names no class":              {scenario{add: database("", inClass)}, status.Note, 0},
-		"it names no class in warn mode": {scenario{add: database("", inClass), replace: []string{restricted, warns}}, status.Note, 0},
-		"the user may not read it":       {scenario{add: database("", inClass), forbid: []string{"clusters"}}, status.NotChecked, 0},
-		"its Pod violates the default":   {scenario{add: database("", ""), replace: []string{restricted, warns}}, status.Warning, 0},
-		"its Pod is denied":              {scenario{add: database("", "")}, status.Problem, 1},
-		"it names a class":               {scenario{add: database("annotations: {affinity.cozystack.io/class: dc1}", inClass)}, status.Problem, 1},
-		"its release has a class":        {scenario{add: database(clitest.InRelease, inClass) + "\n---\n" + clitest.Release("dc1", "", clitest.Ready)}, status.Problem, 1},
+		"before the upgrade":         {skipsWholeGroups, "", []string{"Problem KindUnreadable ServiceMonitor/named", agent}},
+		"with the old ownerKinds":    {settings.Resources{"monitoring.coreos.com": {"prometheuses"}}, "", []string{agent}},
+		"without the policy":         {nil, "", nil},
+		"the user may not list them": {skipsWholeGroups, "servicemonitors", []string{"NotChecked the classes on servicemonitors.monitoring.coreos.com", agent}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			report, code := run(t, "", "--kubeconfig", tt.serve(t))
-			var got []string
-			for _, finding := range findings(t, report) {
-				if strings.HasPrefix(finding, "owners ") {
-					got = append(got, finding)
-				}
-			}
-			if diff := cmp.Diff([]string{"owners " + string(tt.want) + " OwnerForbidden"}, got); diff != "" || code != tt.code {
-				t.Errorf("exit code %d, want %d (-want +got):\n%s%+v", code, tt.code, diff, report.Checks)
-			}
-			if (report.Result == status.OK) != (tt.want == status.Note) {
-				t.Errorf("the result is %s: %+v", report.Result, report.Checks)
-			}
-		})
+		cluster := ownersCluster(t, tt.unchecked, objects...)
+		cluster.Forbid(tt.forbidden)
+		if got := ownerFindings(t, cluster); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestStatus_PredictsPodsOfOwnersThatBecomeReadable(t *testing.T) {
+	t.Parallel()
+	withPod := func(apiVersion, kind, name, class, spec string) string {
+		return resourceWithClass(apiVersion, kind, name, class, "") + "\n---\n" +
+			clitest.Object("apps/v1", "StatefulSet", name+"-set", clitest.OwnedBy(apiVersion, kind, name), "spec: {template: {spec: {containers: [{name: a}], "+spec+"}}}, status: {replicas: 1}") + "\n---\n" +
+			clitest.Object("v1", "Pod", name+"-0", clitest.OwnedBy("apps/v1", "StatefulSet", name+"-set"), "spec: {containers: [{name: a}], nodeName: other, "+spec+"}, status: {phase: Running}")
+	}
+	cluster := ownersCluster(t, nil,
+		withPod(victoriaMetrics, "VTAgent", "fits", "pool", ""),
+		withPod(victoriaMetrics, "VTAgent", "typo", "polo", ""),
+		withPod(victoriaMetrics, "VTAgent", "no-node", "empty", ""),
+		withPod(victoriaMetrics, "VTAgent", "pending-anyway", "", "nodeSelector: {pool: none}"),
+		withPod("example.org/v1", "Ledger", "conflict", "pool", "nodeSelector: {pool: other}"),
+	)
+
+	want := []string{"Problem ClassNotFound VTAgent/typo", "Problem ContractBroken Ledger/conflict", "Problem NoNodeInClass VTAgent/no-node"}
+	if got := ownerFindings(t, cluster); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

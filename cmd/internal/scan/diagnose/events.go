@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -25,15 +26,12 @@ var unusableRequests = []review.Reason{
 	review.BinaryMalformed, review.RequireUnsatisfied,
 }
 
-// checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those under
-// owners whose Pod template we cannot read, and those of Pods without an owner, such as the helpers of a volume
-// provisioner.
+// checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those of Pods
+// whose template we cannot read, and those of Pods without an owner, such as the helpers of a volume provisioner.
 func checkDenialEvents(d *Diagnosis) {
-	podExists := map[inventory.Object]bool{}
+	workloads := map[owners.Key]*admit.Workload{}
 	for _, w := range d.Workloads {
-		if w.Kind == state.Pod {
-			podExists[w.Object] = true
-		}
+		workloads[inventory.KeyOf(w.Object)] = w
 	}
 
 	ownerless := map[string][]inventory.Object{} // by namespace
@@ -50,9 +48,10 @@ func checkDenialEvents(d *Diagnosis) {
 		object.APIVersion = event.InvolvedObject.APIVersion
 		kind := inventory.KeyOf(object).GroupKind
 		pod := inventory.PodObject(key.Namespace, key.Name)
+		w := workloads[inventory.KeyOf(object)]
 		switch {
 		// The Event is on the Pod itself, so it had no owner, and no Pod of that name has been created since.
-		case kind == state.Pod && !podExists[pod]:
+		case kind == state.Pod && w == nil:
 			ownerless[pod.Namespace] = append(ownerless[pod.Namespace], pod)
 		// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
 		case kind != state.Pod && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
@@ -62,12 +61,25 @@ func checkDenialEvents(d *Diagnosis) {
 			}
 			finding := d.addFinding(fact, Group{Namespace: object.Namespace}, object)
 			finding.Workload = object
+		case w != nil && hasDeniedHelper(d, w, event):
+			finding := d.addFinding(Fact{Kind: DeniedRecently, Event: event}, Group{Namespace: object.Namespace}, w.Object)
+			finding.Workload = w.Object
 		}
 	}
 
 	for _, namespace := range slices.Sorted(maps.Keys(ownerless)) {
 		d.addFinding(Fact{Kind: DeniedWithoutOwner}, Group{Namespace: namespace}, ownerless[namespace]...)
 	}
+}
+
+// hasDeniedHelper reports whether the Event on a workload may be about a Pod that the scan does not know, such as the
+// executor of a Spark driver or the disk importer of a VirtualMachine. A built-in workload creates no such Pods.
+func hasDeniedHelper(d *Diagnosis, w *admit.Workload, event *corev1.Event) bool {
+	// An Event without the UID is about an earlier object of that name, or about a denial of the Pod itself.
+	isOnOwner := w.Owner != nil && w.Owner.UID == event.InvolvedObject.UID
+	summary := d.Summaries[w]
+	isExplained := summary.Denied != nil || summary.Denial != nil
+	return isOnOwner && !isExplained && (w.Kind == state.Pod || d.Inventory.Kinds.Custom.Has(w.Kind))
 }
 
 // checkReleaseDenials reports the failed releases whose denied Pod no workload shows. That is so for a hook that is a

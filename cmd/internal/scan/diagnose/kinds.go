@@ -69,7 +69,7 @@ const (
 	// Events show that Pods were not created.
 	DeniedDespiteTemplate // its Pods were denied, although the scan finds no denial
 	DeniedUnknownOwner    // an operator's Pods, or a hook of a failed release, violate their class
-	DeniedRecently        // any other denial under an owner without a known template, such as a Service
+	DeniedRecently        // any other denial of a Pod without a known template, such as one that a Service or a Pod owns
 	DeniedWithoutOwner
 	CreateFailed        // its controller reports an error that does not name our webhook
 	CreateFailedEarlier // our webhook was the cause, but the template passes now

@@ -181,10 +181,10 @@ func (r *Report) Headline() string {
 		return "Problems found: " + strings.Join(parts, ", ") + end
 	case r.Result == Unknown:
 		return strings.Join(append([]string{"Some checks failed"}, parts...), ", and ") + end
+	case r.hasRecentDenials:
+		return strings.Join(append([]string{"Pods were denied recently"}, parts...), ", and ") + end
 	case counts != "":
 		return conclusion.HeadlineWith(workloads, others[Warning])
-	case r.hasRecentDenials:
-		return "Pods were denied recently" + end
 	}
 	return conclusion.Headline(workloads) + end
 }

@@ -44,7 +44,10 @@ func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
 	r.addUnread(&workloads, scanned)
 
 	// The creator of a Pod without an owner has seen its denial, and nothing shows that the Pod is still wanted.
-	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool { return isRecentDenial(f) && f.Object.Kind != "Pod" })
+	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool {
+		isOwnerless := f.Workload == inventory.Object{} && f.Object != nil && f.Object.Kind == state.Pod.Kind
+		return isRecentDenial(f) && !isOwnerless
+	})
 
 	workloads.Summary = conclusion.CountPods(r.Pods.Total, r.Pods.Verdicts)
 	if podsUnread && r.Pods.Total == 0 {

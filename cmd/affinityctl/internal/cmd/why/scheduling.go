@@ -3,6 +3,7 @@ package why
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -31,8 +32,8 @@ func (e *explainer) describeScheduling(object []byte) (summary, next string) {
 		return "", ""
 	}
 
-	if gates := len(pod.Spec.SchedulingGates); gates > 0 {
-		return fmt.Sprintf("blocked by %d scheduling gate(s)", gates), ""
+	if gates := pod.Spec.SchedulingGates; len(gates) > 0 {
+		return "blocked by " + describeGates(gates), ""
 	}
 	if unread := e.inventory.State().Unread("", state.Node); unread != nil && apierrors.IsForbidden(unread) {
 		return "no preview is available, because you may not list nodes", ""
@@ -138,4 +139,15 @@ func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string
 		text += ", outside class " + r.Class
 	}
 	return text, output.ShellWords("affinityctl", "placements", pod.Name, "-n", pod.Namespace)
+}
+
+// describeGates names scheduling gates, each once.
+func describeGates(gates []corev1.PodSchedulingGate) string {
+	names := output.MapSlice(gates, func(gate corev1.PodSchedulingGate) string { return gate.Name })
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if len(names) == 1 {
+		return "the scheduling gate " + names[0]
+	}
+	return "the scheduling gates " + strings.Join(names, ", ")
 }

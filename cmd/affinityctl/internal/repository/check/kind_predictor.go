@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -24,7 +26,7 @@ import (
 //
 // The admission policy `readable-owner` rejects it.
 //
-// Code: 403. Fix: Add the entry in the message to the chart value `extraOwnerKinds`.
+// Code: 403. Fix: Add the entry in the message to the chart value `extraOwnerKinds`, or remove the class if the kind owns no Pods.
 //
 //reference:table affinityctl
 const KindUnreadable review.Reason = "KindUnreadable"
@@ -124,8 +126,8 @@ func (p *KindPredictor) resolve(kind schema.GroupKind) servedResource {
 func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResource) bool {
 	lists := []settings.Resources{p.kinds().UncheckedKinds, p.kinds().ReadableKinds, p.Input.granted()}
 	for _, list := range lists {
-		// A guessed plural may be wrong, so the kind may be any resource of its group.
-		if list.Has(served.GroupResource) || served.guessed && len(list[kind.Group]) > 0 {
+		mayBeListed := served.guessed && slices.ContainsFunc(list[kind.Group], func(resource string) bool { return mayBePlural(resource, kind.Kind) })
+		if list.Has(served.GroupResource) || mayBeListed {
 			return false
 		}
 	}
@@ -138,21 +140,29 @@ func (p *KindPredictor) isUnreadable(kind schema.GroupKind, served servedResourc
 	return p.kinds().ReadableKindsComplete
 }
 
+// mayBePlural reports whether a resource differs from a kind only in its ending, as "indices" does from Index.
+func mayBePlural(resource, kind string) bool {
+	const ending = 2
+	stem := strings.ToLower(kind[:max(0, len(kind)-ending)])
+	return strings.HasPrefix(resource, stem) && len(resource) <= len(kind)+ending
+}
+
 func (p *KindPredictor) unreadableKindVerdict(object *lineage.Object, served servedResource, mode policy.Mode) *review.Verdict {
 	permission := fix.AddOwnerKinds(served.GroupResource)
 	if served.guessed {
 		permission.Text += " (kubectl api-resources shows the exact plural)"
 	}
+	permission.Text += ", " + fix.WithOtherOwnerKinds
 	if p.Settings == nil {
 		permission.Text += `; if the server has that entry, export its settings as in "affinityctl help server-settings"`
 	}
-	removal := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if this kind owns no Pods, remove the annotation " + policy.ClassAnnotation}
+	removal := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fix.RemoveUnreadableClass}
 
 	v := &review.Verdict{
 		Kind:    review.Denied,
 		Reason:  KindUnreadable,
 		Code:    http.StatusForbidden,
-		Problem: "its class would have no effect, because the affinity webhook may not read this kind",
+		Problem: "its class may have no effect, because the affinity webhook may not read this kind",
 		Fixes:   []fix.Fix{permission, removal},
 		Facts:   review.Facts{Subject: verdict.Subject{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}},
 	}

@@ -22,19 +22,23 @@ func TestKindPredictor_Predict(t *testing.T) {
 			" spec: {group: example.org, scope: Namespaced, names: {kind: Index, plural: indices}}}"
 		role = "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: a, labels: {affinity.cozystack.io/owner-kinds: 'true'}}," +
 			" rules: [{apiGroups: [example.org], resources: [indices], verbs: [get]}]}"
-		denied = "Denied {group: example.org, resources: [indices]} to the chart value extraOwnerKinds;"
+		denied = "Denied {group: example.org, resources: [indices]} to the chart value extraOwnerKinds, with any other kinds"
 	)
 	type predictor = check.KindPredictor
-	readsGroup := func(p *predictor) { p.Settings.ReadableKinds = settings.Resources{"example.org": {"shards"}} }
+	reads := func(resource string) func(*predictor) {
+		return func(p *predictor) { p.Settings.ReadableKinds = settings.Resources{"example.org": {resource}} }
+	}
 	for name, tt := range map[string]struct {
 		input []string
 		edit  func(*predictor)
 		want  string
 	}{
 		"a defined kind":                 {input: []string{definition}, want: denied},
-		"another kind is readable":       {input: []string{definition}, edit: readsGroup, want: denied},
+		"another kind is readable":       {input: []string{definition}, edit: reads("indexes"), want: denied},
 		"a guessed plural":               {want: "Denied shows the exact plural"},
-		"a guessed plural may be listed": {edit: readsGroup},
+		"a guessed plural may be listed": {edit: reads("indices")},
+		"another kind of its group":      {edit: reads("shards"), want: "Denied shows the exact plural"},
+		"a kind with a longer name":      {edit: reads("indexruns"), want: "Denied shows the exact plural"},
 
 		"the input grants it":       {input: []string{definition, role}},
 		"a role without the label":  {input: []string{definition, strings.Replace(role, "'true'", "'false'", 1)}, want: denied},
