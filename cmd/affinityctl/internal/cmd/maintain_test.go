@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -171,6 +173,34 @@ func TestMaintain_ScriptStopsIfTaintStays(t *testing.T) {
 	said, err := runScript(t, script)
 	if err == nil || !strings.Contains(said, "STOP: the taint lifecycle is still on batch-2") || strings.Count(said, "drain is called") != 1 {
 		t.Errorf("error %v, output:\n%s\nscript:\n%s", err, said, script)
+	}
+}
+
+// A rolling plan refuses --resume, so the script names the nodes for the next plan.
+func TestMaintain_ScriptNamesRemainingNodes(t *testing.T) {
+	t.Parallel()
+	flags := []string{"--rolling", "--require-absorb=false", "-f", "internal/cases/testdata/maintain/rolling-plan-uncertain/cluster.yaml", "-o", "script", "--image", "pause"}
+	_, script, _ := clitest.Invoke(t, "", append([]string{"maintain", "-l", "pool=general"}, flags...)...)
+	maintainedBy := func(script string) (nodes []string) {
+		for line := range strings.Lines(script) {
+			if node, isStep := strings.CutPrefix(strings.TrimSpace(line), "$MAINTAIN "); isStep {
+				nodes = append(nodes, node)
+			}
+		}
+		slices.Sort(nodes)
+		return nodes
+	}
+
+	stops := regexp.MustCompile(`name only the remaining nodes: ([^']+)'`).FindAllStringSubmatchIndex(script, -1)
+	if len(stops) < 2 || strings.Contains(script, "--resume") {
+		t.Fatalf("want several checks that name the remaining nodes:\n%s", script)
+	}
+	for _, stop := range stops {
+		named := strings.Fields(script[stop[2]:stop[3]])
+		code, next, errs := clitest.Invoke(t, "", slices.Concat([]string{"maintain"}, named, flags)...)
+		if want := maintainedBy(script[stop[0]:]); code != 0 || !slices.Equal(maintainedBy(next), want) {
+			t.Errorf("the plan for %v has exit code %d, and must maintain %v:\n%s%s", named, code, want, next, errs)
+		}
 	}
 }
 
