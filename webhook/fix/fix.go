@@ -23,6 +23,8 @@ type Fix struct {
 	// A patch from a verdict is untested, and is meant for a manifest. For a workload in a cluster, a scan sets Patch
 	// only if a simulation shows that all Pods of the workload would run with it.
 	Patch string `json:"patch,omitempty"`
+	// Manifest is the JSON of an object that the fix creates. It is untested, and a person must review it.
+	Manifest string `json:"manifest,omitempty"`
 	// LeavesClass is set if the change takes a workload out of a class that it may use, whether named or default.
 	LeavesClass bool `json:"-"`
 	// DropsPlatform is set if the change removes a node constraint without which the program may not run.

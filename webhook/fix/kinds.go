@@ -46,5 +46,5 @@ const (
 	MoveData           Kind = "MoveData"           // move a volume's data into the class
 	Inspect            Kind = "Inspect"            // find out what could not be determined
 	RepairInstallation Kind = "RepairInstallation" // install or repair the admission server
-	CorrectChange      Kind = "CorrectChange"      // edit a change that is not applied yet; the fixes after it accept the change
+	CorrectChange      Kind = "CorrectChange"      // restore a line that a proposed change drops or misspells; later fixes accept the change
 )

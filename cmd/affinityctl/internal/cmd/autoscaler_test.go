@@ -83,7 +83,7 @@ func TestAutoscaler_Impact(t *testing.T) {
 		{"a taint on the present nodes", []string{zonalNode("new", "a", "taints: [{key: t, effect: NoSchedule}]"), growing, db}, move(db), 1, fails},
 		{"the last node is being removed", []string{zonalNode("new", "a", "taints: [{key: ToBeDeletedByClusterAutoscaler, effect: NoSchedule}]"), growing, db}, move(db), 1, "may add one"},
 
-		{"an edit takes a needed zone", []string{zonalDB}, classOfPool("old", "old", grows+terms(zoneLabel, "a")), 1, "keep the selector karpenter.sh/nodepool=old"},
+		{"an edit takes a needed zone", []string{zonalDB}, classOfPool("old", "old", grows+terms(zoneLabel, "a")), 1, "fix: as an admin, add a node with another topology.kubernetes.io/zone"},
 		{"an edit misspells it", []string{zonalDB}, classOfPool("old", "old", grows+terms(zoneLabel, "a, bb")), 1, "keep the selector karpenter.sh/nodepool=old"},
 		{"an edit adds a zone", []string{db}, classOfPool("old", "old", grows+threeZones+terms(zoneLabel, "a, b, c")), 1, newKind},
 		{"minDomains exceeds the zones", []string{db}, classOfPool("old", "old", grows+threeZones+terms(zoneLabel, "a, b")), 1, fails},

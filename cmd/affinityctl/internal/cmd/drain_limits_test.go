@@ -109,7 +109,7 @@ spec: {nodeName: n2, containers: [{name: a}]}
 `
 	snapshot := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
 	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
-	if want := "A new node of type m16 would help."; code != 1 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "would not help") {
+	if want := "first add a new node of type m16"; code != 1 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "would not help") {
 		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, want, out)
 	}
 }

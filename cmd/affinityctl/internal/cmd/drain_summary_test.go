@@ -43,7 +43,7 @@ func TestDrain_AnswersFirst(t *testing.T) {
 		{"a shared denial", movedToB + replicaSet("web", "nodeSelector: {zone: a}, "+cpu("100m")), 1,
 			"is blocked: 2 Pods could not be recreated.", []string{"ContractBroken", "Pod shop/web-0, shop/web-1: ", "fix: "}, []string{"no other node"}},
 		{"the label that all Pods need", strings.Replace(shop, `cpu: "2"`, `cpu: 100m`, 1) + replicaSet("web", "nodeSelector: {zone: a}, "+cpu("200m")), 1,
-			"is blocked: 2 Pods fit on no other node.", []string{"cpu requests 200m", "A new node of the same type would help"}, []string{"--no-require-same"}},
+			"is blocked: 2 Pods fit on no other node.", []string{"cpu requests 200m", "fix: as an admin, first add a new node of the same type"}, []string{"--no-require-same"}},
 		{"a label that only some Pods need", strings.Replace(shop, `cpu: "2"`, `cpu: 300m`, 1) + replicaSet("db", "nodeSelector: {zone: a}, "+cpu("100m")) + replicaSet("web", cpu("200m")), 0,
 			"can go ahead: 4 Pods need to move, and there is room.", []string{"--no-require-same"}, nil},
 	} {

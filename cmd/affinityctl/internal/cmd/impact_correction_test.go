@@ -10,14 +10,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
+func TestImpact_FirstFixNamesDroppedOrMisspelledLine(t *testing.T) {
 	t.Parallel()
 	const (
 		taint     = "{key: t, effect: NoSchedule}"
 		tolerates = "tolerations: [" + taint + "], "
-		inZoneA   = "nodeSelector: {" + zoneLabel + ": a}, "
-		onlyZoneA = "nodeSelectorTerms: [{matchExpressions: [{key: " + zoneLabel + ", operator: In, values: [a]}]}]"
-		overRacks = "topologySpread: [{topologyKey: rack, maxSkew: 1, whenUnsatisfiable: DoNotSchedule}]"
 		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
 	)
 	join := func(documents ...string) string { return "---\n" + strings.Join(documents, "\n---\n") }
@@ -34,8 +31,6 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 	db := settledSet("db", "1", apart, "old-a", "old-b")
 	unnamed := strings.Replace(db, "affinity.cozystack.io/class: old", "", 1)
 	template, _, _ := strings.Cut(db, "\n---\n")
-	relabelled := join(classOfPool("old", "renamed", ""), strings.Replace(zonalNode("old", "a", ""), "nodepool: old", "nodepool: renamed", 1))
-	untolerated := join(strings.Replace(reservedFor("shop"), tolerates, "", 1), tainted)
 	otherPool := []string{classOfPool("new", "new", ""), zonalNode("new", "a", ""), zonalNode("spare", "a", "")}
 
 	// The test follows a fix by replacing from with to in the change. $1 stands for the name that the fix gives.
@@ -43,62 +38,35 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 		name     string
 		objects  []string
 		change   string
-		isDelete bool
 		fix      string
 		from, to string
 	}{
-		{name: "zone", objects: []string{open, plain, class, db}, change: classOfPool("old", "old", onlyZoneA),
-			fix: `keep the selector \S+=old in class "old"`, from: onlyZoneA},
-		{name: "several fields", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", tolerates),
-			fix: `do not change class "old"`, from: classOfPool("old", "typo", tolerates), to: class},
-		{name: "spread", objects: []string{open, plain, class, settledSet("db", "1", "", "old-a")}, change: classOfPool("old", "old", overRacks),
-			fix: `do not change class "old"`, from: overRacks},
 		{name: "selector", objects: []string{open, plain, class, db}, change: classOfPool("old", "typo", ""),
 			fix: `keep the selector \S+=(\w+) in class "old"`, from: "typo", to: "$1"},
 		{name: "toleration", objects: []string{open, tainted, classOfPool("old", "old", tolerates), db},
 			change: classOfPool("old", "old", "tolerations: [{key: u, operator: Exists}]"),
 			fix:    `keep the toleration of (\w+):(\w+) in class "old"`, from: "tolerations: [", to: "tolerations: [{key: $1, effect: $2}, "},
 
-		{name: "node", objects: []string{open, plain, class, db}, change: join(zonalNode("spare", "a", ""), zonalNode("old", "b", "")), isDelete: true,
-			fix: `keep node (\w+)-(\w+)`, from: zonalNode("${1}", "${2}", "")},
-		{name: "taint", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "taints: ["+taint+"]"),
-			fix: `do not change node old-b`, from: taint},
-		{name: "cordon", objects: []string{open, plain, class, db}, change: zonalNode("old", "b", "unschedulable: true"),
-			fix: `do not change node old-b`, from: "unschedulable: true"},
 		{name: "label", objects: []string{open, plain, class, db}, change: strings.Replace(zonalNode("old", "b", ""), "nodepool: old", "nodepool: typo", 1),
-			fix: `do not change node (\w+)-b`, from: "typo", to: "$1"},
-		{name: "a label renamed on only one node", objects: []string{open, plain, class, db}, change: join(otherPool[0], relabelled),
-			fix: `do not change node old-a, and do not change class "old"`, from: relabelled},
-		{name: "a reservation that lacks its toleration", objects: []string{open, plain, class, db}, change: join(otherPool[0], untolerated),
-			fix: `do not change node old-a, old-b, and do not change class "old"`, from: untolerated},
+			fix: `keep the label \S+=(\w+) on node old-b`, from: "typo", to: "$1"},
 
-		{name: "constraint of a workload", objects: []string{open, plain, class, db}, change: strings.Replace(template, apart, inZoneA+apart, 1),
-			fix: `keep the tolerations and node constraints of StatefulSet db`, from: inZoneA},
-		{name: "restriction", objects: []string{open, plain, class, unnamed}, change: shop("affinity.cozystack.io/allowed-classes: new"),
-			fix: `do not change the settings of namespace shop yet`, from: "affinity.cozystack.io/allowed-classes: new"},
-		{name: "new default class", objects: []string{open, plain, class, unnamed}, change: shop("affinity.cozystack.io/default-class: new"),
-			fix: `do not set a default class for namespace shop`, from: "affinity.cozystack.io/default-class: new"},
-		{name: "class", objects: []string{open, plain, class, db}, change: join(otherPool[0], class), isDelete: true,
-			fix: `keep class "(\w+)"`, from: classOfPool("${1}", "${1}", "")},
-		{name: "named class", objects: []string{open, plain, class, db}, change: strings.Replace(template, "class: old", "class: new", 1),
-			fix: `keep StatefulSet db in class "(\w+)"`, from: "class: new", to: "class: $1"},
+		{name: "named class", objects: []string{open, plain, class, db}, change: strings.Replace(template, "class: old", "class: typo", 1),
+			fix: `keep StatefulSet db in class "(\w+)"`, from: "class: typo", to: "class: $1"},
 		{name: "default class", objects: []string{shop("affinity.cozystack.io/default-class: old"), plain, class, unnamed},
-			change: shop("affinity.cozystack.io/default-class: new"),
-			fix:    `keep "(\w+)" as the default class for namespace shop`, from: "class: new", to: "class: $1"},
+			change: shop("affinity.cozystack.io/default-class: typo"),
+			fix:    `keep "(\w+)" as the default class for namespace shop`, from: "class: typo", to: "class: $1"},
 		{name: "allowed class", objects: []string{open, plain, class, db}, change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
-			fix: `do not restrict namespace shop yet`, from: "affinity.cozystack.io/allowed-classes: 'new'"},
+			fix: `keep "(\w+)" among the allowed classes of namespace shop`, from: "'new'", to: "'new,$1'"},
 
 		{name: "grant", objects: []string{open, tainted, reservedFor("shop"), db}, change: reservedFor("ml"),
 			fix: `keep (\w+) in spec.exclusive.namespaces of class "old"`, from: "[ml]", to: "[ml, $1]"},
 		{name: "grant by the allowed classes", objects: []string{shop("affinity.cozystack.io/allowed-classes: old"), tainted, reservedFor("ml"), db},
 			change: shop("affinity.cozystack.io/allowed-classes: 'new'"),
 			fix:    `keep "(\w+)" among the allowed classes of namespace shop`, from: "'new'", to: "'new,$1'"},
-		{name: "new reservation", objects: []string{open, plain, class, db}, change: join(reservedFor("ml"), tainted),
-			fix: `do not change node old-a, old-b, and do not change class "old"`, from: join(reservedFor("ml"), tainted), to: join(class, plain)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			snapshot := clitest.WriteFile(t, join(slices.Concat(otherPool, tt.objects)...))
-			args := []string{"impact", "-f", "-", "--snapshot", snapshot, fmt.Sprint("--delete=", tt.isDelete)}
+			args := []string{"impact", "-f", "-", "--snapshot", snapshot}
 
 			code, out, errs := clitest.Invoke(t, tt.change, args...)
 			fixes := regexp.MustCompile(`\n  fix: (?:as an admin, )?` + tt.fix + `\n  or: if you mean it`)
@@ -114,6 +82,93 @@ func TestImpact_FirstFixCorrectsTheChange(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Each case follows the first fix, by editing the cluster or by adding to the change, and the change must then pass.
+func TestImpact_FirstFixCompletesTheChange(t *testing.T) {
+	t.Parallel()
+	const (
+		taint     = "{key: t, effect: NoSchedule}"
+		tolerates = "tolerations: [" + taint + "]"
+		notZoneB  = "nodeSelectorTerms: [{matchExpressions: [{key: " + zoneLabel + ", operator: In, values: [a, c]}]}]"
+		apart     = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: db}}}]}}"
+		nearCache = "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: cache}}}]}}"
+	)
+	type objects = []string
+	a, b, c, class := zonalNode("old", "a", ""), zonalNode("old", "b", ""), zonalNode("old", "c", ""), classOfPool("old", "old", "")
+	taintedA, taintedB := zonalNode("old", "a", "taints: ["+taint+"]"), zonalNode("old", "b", "taints: ["+taint+"]")
+	onB, onA, pair := settledSet("db", "1", "", "old-b"), settledSet("db", "1", "", "old-a"), settledSet("db", "1", apart, "old-a", "old-b")
+	templateOf := func(set string) string {
+		template, _, _ := strings.Cut(set, "\n---\n")
+		return template
+	}
+	withOldLabel := strings.Replace(b, "labels: {", "labels: {legacy: x, ", 1)
+	withOldSelector := strings.ReplaceAll(onB, `"nodeSelector": {`, `"nodeSelector": {"legacy": "x", `)
+	agent := func(cpu string) string {
+		return clitest.Object("apps/v1", "DaemonSet", "agent", "", "spec: {template: {spec: {containers: [{name: a, resources: {requests: {cpu: "+cpu+"}}}]}}}")
+	}
+
+	for _, tt := range []struct {
+		name, flag, fix               string
+		cluster, change               objects
+		followedCluster, fullerChange objects // nil if the fix leaves it as it is
+	}{
+		{name: "taint on a whole class", cluster: objects{a, b, class, pair}, change: objects{taintedA, taintedB},
+			fix: "as an admin, if you mean it, add that toleration to the class", fullerChange: objects{taintedA, taintedB, classOfPool("old", "old", tolerates)}},
+		{name: "taint on one node", cluster: objects{a, b, class, pair}, change: objects{taintedB},
+			fix: "if you mean it, .*toleration", followedCluster: objects{a, b, class, settledSet("db", "1", tolerates+", "+apart, "old-a", "old-b")}},
+		{name: "cordon", cluster: objects{a, b, class, pair}, change: objects{zonalNode("old", "b", "unschedulable: true")},
+			fix: "as an admin, if you mean it, (first )?add a node", followedCluster: objects{a, b, c, class, pair}},
+		{name: "deleted node", flag: "--delete", cluster: objects{a, b, class, pair}, change: objects{b},
+			fix: "as an admin, if you mean it, add a node", followedCluster: objects{a, b, c, class, pair}},
+		{name: "eviction", cluster: objects{a, b, class, onB}, change: objects{zonalNode("old", "b", "taints: [{key: t, effect: NoExecute}]")},
+			fix: "as an admin, if you mean it, first drain each node that it loses", followedCluster: objects{a, b, class, onA}},
+		{name: "old label", cluster: objects{a, withOldLabel, class, withOldSelector}, change: objects{strings.Replace(b, "labels: {", "labels: {legacy: null, ", 1)},
+			fix: "if you mean it, remove the old label last: first .*restart it", followedCluster: objects{a, withOldLabel, class, onB}},
+		{name: "narrower class", cluster: objects{a, b, zonalNode("spare", "c", ""), class, pair}, change: objects{classOfPool("old", "old", notZoneB)},
+			fix: "as an admin, add a node with another topology.kubernetes.io/zone", followedCluster: objects{a, b, c, class, pair}},
+		{name: "Pod affinity", cluster: objects{a, b, class, onB}, change: objects{templateOf(settledSet("db", "1", nearCache, "old-b"))},
+			fix: "first run the Pods that its affinity selects", followedCluster: objects{a, b, class, onB, settledSet("cache", "1", "", "old-a")}},
+		{name: "DaemonSet without room", cluster: objects{a, b, class, onB}, change: objects{agent("100")},
+			fix: "lower its requests", fullerChange: objects{agent("100m")}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			run := func(cluster, change objects) (int, string, string) {
+				shop := "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {" + clitest.Injecting + "}}}"
+				snapshot := clitest.WriteFile(t, "---\n"+strings.Join(append(objects{shop}, cluster...), "\n---\n"))
+				return clitest.Invoke(t, "---\n"+strings.Join(change, "\n---\n"), append(strings.Fields("impact -f - "+tt.flag), "--snapshot", snapshot)...)
+			}
+
+			code, out, errs := run(tt.cluster, tt.change)
+			if _, first, _ := strings.Cut(out, "  fix: "); code != 1 || !regexp.MustCompile("^"+tt.fix).MatchString(first) {
+				t.Fatalf("exit code %d, want 1 and the first fix %q:\n%s%s", code, tt.fix, out, errs)
+			}
+
+			if tt.followedCluster != nil {
+				tt.cluster = tt.followedCluster
+			}
+			if tt.fullerChange != nil {
+				tt.change = tt.fullerChange
+			}
+			if code, out, errs := run(tt.cluster, tt.change); code != 0 {
+				t.Errorf("after the first fix: exit code %d:\n%s%s", code, out, errs)
+			}
+		})
+	}
+}
+
+func TestImpact_NewQuotaGetsTheLimitsThatItsPodsNeed(t *testing.T) {
+	t.Parallel()
+	objects := []string{zonalNode("old", "a", ""), classOfPool("old", "old", ""), settledSet("db", "1500m", "", "old-a", "old-a")}
+	for spec, want := range map[string]string{
+		"hard: {requests.cpu: 4, pods: 3}":      "fix: as an admin, set requests.cpu in ResourceQuota q to at least 4500m, so that",
+		"hard: {limits.memory: 1Gi}":            "fix: as an admin, give every container a value for limits.memory, which Pod db-0 lacks",
+		"hard: {requests.cpu: 4500m}":           "which has room for the present Pods and one more",
+		"hard: {pods: 1}, scopes: [BestEffort]": "fix: as an admin, check that ResourceQuota q leaves room",
+	} {
+		expectReport(t, objects, clitest.Object("v1", "ResourceQuota", "q", "", "spec: {"+spec+"}"), "impact -f -", 1, want)
+	}
+	expectReport(t, objects, clitest.Object("v1", "LimitRange", "l", "", "spec: {limits: []}"), "impact -f -", 1, "meets LimitRange l")
 }
 
 func TestImpact_CorrectionCoversEveryWorkloadOfAnEntry(t *testing.T) {
@@ -144,15 +199,15 @@ func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {
 		change, flag string
 		want         string
 	}{
-		{"the change adds the taint", []string{plain, db}, tainted("b", "db"), "", "add a toleration for db:NoSchedule to the workload"},
-		{"another pool has the added taint", []string{plain, db}, tainted("b", "gpu"), "", "provide a node without those taints"},
-		{"only other pools remain", []string{plain, db}, plain, "--delete", "provide a node without those taints"},
+		{"the change adds the taint", []string{plain, db}, tainted("b", "db"), "", "fix: if you mean it, add a toleration for db:NoSchedule to the workload"},
+		{"another pool has the added taint", []string{plain, db}, tainted("b", "gpu"), "", "fix: as an admin, if you mean it, provide a node without those taints"},
+		{"only other pools remain", []string{plain, db}, plain, "--delete", "fix: as an admin, if you mean it, provide a node without those taints"},
 		{"it tolerated the taint before", []string{tainted("b", "db"), tolerant}, strings.Replace(template, "containers:", "tolerations: [], containers:", 1), "",
-			"add a toleration for db:NoSchedule to the workload"},
+			"fix: add a toleration for db:NoSchedule to the workload"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			objects := append(tt.objects, classOfPool("old", "old", ""), tainted("a", "arm"), tainted("c", "gpu"))
-			expectReport(t, objects, tt.change, "impact -f - "+tt.flag, 1, "or: if you mean it, "+tt.want)
+			expectReport(t, objects, tt.change, "impact -f - "+tt.flag, 1, tt.want)
 		})
 	}
 }

@@ -141,6 +141,8 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 	const (
 		safe, warns, fails = regression.Passes, regression.PassesWithWarnings, regression.Fails
 
+		vendorTaint     = "Node/gpu-1: {spec: {taints: [{key: gpu, effect: NoSchedule}, {key: vendor, effect: NoSchedule}]}}"
+		toleratesVendor = vendorTaint + ", AffinityClass/gpu: {spec: {tolerations: [{key: vendor, effect: NoSchedule}]}}"
 		dropsToleration = "AffinityClass/gpu: {spec: {tolerations: null}}"
 		revokesML       = "AffinityClass/gpu: {spec: {exclusive: {namespaces: [research, preview-*]}}}"
 		revokesPrefix   = "AffinityClass/gpu: {spec: {exclusive: {namespaces: [ml, research]}}}"
@@ -166,20 +168,19 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 		outcome                     regression.Outcome
 		want                        string
 	}{
-		{"toleration", "", dropsToleration, "", fails, `keep the toleration of gpu:NoSchedule in class "gpu"`},
+		{"toleration", toleratesVendor, dropsToleration, "", fails, `keep the toleration of vendor:NoSchedule in class "gpu"`},
 		{"selector", "", "AffinityClass/old: {spec: {nodeSelector: {pool: typo}}}", "", fails, `keep the selector pool=old in class "old"`},
 		{"label", "", "Node/eu-1: {metadata: {labels: {residency: null, pool: other}}}", "", fails, "keep the label residency=eu on node eu-1\n"},
-		{"new taint", "", "Node/old-1: " + tainted, "", fails, "do not add the taint t:NoSchedule to node old-1"},
-		{"intended taint", "", "Node/old-1: " + tainted, "", fails, "or: if you mean it, have class old tolerate each new taint"},
+		{"new taint", "", "Node/old-1: " + tainted, "", fails, "fix: as an admin, have class old tolerate each new taint"},
 		{"tolerated taint", "", "Node/old-1: " + tainted + ", AffinityClass/old: {spec: {tolerations: [{key: t, effect: NoSchedule}]}}", "-n builds", safe, ""},
-		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, "keep the taint arch=arm64:NoSchedule on node arm-1, and do not add"},
-		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, `do not change class "arm64" or its nodes`},
+		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, "fix: as an admin, have class arm64 tolerate each new taint"},
+		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, "fix: as an admin, have class arm64 tolerate each new taint"},
 		{"default of another platform", "", "Namespace/builds: {metadata: {annotations: {affinity.cozystack.io/default-class: arm64}}}", "", warns, "images may not run on its nodes with kubernetes.io/arch=arm64"},
 		{"untainted platform", "", "Node/arm-1: {spec: {taints: []}}", "", warns, "node arm-1 has kubernetes.io/arch=arm64 and no taint"},
-		{"deleted node", "", "Node/eu-1: {}", "--delete", fails, "keep node eu-1"},
+		{"deleted node", "", "Node/eu-1: {}", "--delete", fails, "add a node with"},
 		{"default", "", setsDefault("builds", "cj"), "", fails, `keep "ci" as the default class for namespace builds`},
 		{"empty default", emptyClass, setsDefault("builds", "fast"), "", fails, "scalesFromZero"},
-		{"new namespace", dropsToleration, setsDefault("preview-1", "gpu"), "", warns, "(NodesNotTolerated)"},
+		{"new namespace", vendorTaint, setsDefault("preview-1", "gpu"), "", warns, "(NodesNotTolerated)"},
 		{"cordon", "", "Node/eu-1: {spec: {unschedulable: true}}", "", warns, "(NoReadyNodes)"},
 		{"minDomains", "", spreads("ci", "topologyKey: topology.kubernetes.io/zone, minDomains: 3"), "", warns, "once their workload has 2 Pods"},
 		{"injection", "", "Namespace/builds: {metadata: {labels: {affinity.cozystack.io/inject: 'false'}}}", "", warns, "injection is off"},
@@ -198,22 +199,23 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 			"AffinityClass/ci: {spec: {scalesFromZero: true}}, Node/ci-2: " + tainted, "", regression.Undetermined, "that its minDomains needs"},
 		{"scale-down", "AffinityClass/eu: {spec: {scalesFromZero: true}}", "Node/eu-1: {}", "--delete", safe, ""},
 
-		{"-n with the class", "", dropsToleration, "-n ml", fails, "new Pods of class gpu"},
-		{"-n without the class", "", dropsToleration, "-n shop", safe, ""},
+		{"-n with the class", toleratesVendor, dropsToleration, "-n ml", fails, "new Pods of class gpu"},
+		{"-n without the class", toleratesVendor, dropsToleration, "-n shop", safe, ""},
 		{"-n and another's default", "", setsDefault("builds", "cj"), "-n shop", safe, ""},
 		{"-n and its prefix", "", revokesPrefix, "-n preview-42", warns, "can no longer use class gpu"},
 		{"-n and another's prefix", "", revokesPrefix, "-n ml", safe, ""},
 
 		{"Tenant withdraws a class", tenants, "Tenant/a: {spec: {allowedAffinityClasses: [eu]}}", "", warns, "The same holds for Namespace tenant-a-b"},
-		{"Tenant gets an empty default", tenants, "Tenant/a: {spec: {defaultAffinityClass: fast}}", "", fails, `keep "eu" as the default class for namespace tenant-a, tenant-a-b`},
+		{"Tenant gets an empty default", tenants, "Tenant/a: {spec: {defaultAffinityClass: fast}}", "", fails, "add a node with pool=fast"},
+		{"Tenant misspells its default", tenants, "Tenant/a: {spec: {defaultAffinityClass: ue}}", "", fails, `keep "eu" as the default class for namespace tenant-a, tenant-a-b`},
 		{"Tenant misspells its default", tenants, "Tenant/a: {spec: {defaultAffinityClass: ue}}", "", fails, `keep "eu" as the default class for namespace tenant-a, tenant-a-b`},
 		{"Tenant omits its default", tenants, "Tenant/a: {spec: {allowedAffinityClasses: [old, fast]}}", "", fails, "Tenant tenant-root/a has the default class eu, which it may not use"},
 		{"Tenant falls back to its parent's default", tenants, "Tenant/b: {spec: {defaultAffinityClass: odl}}", "", warns, "Tenant tenant-a/b has the default class odl"},
 		{"Tenant omits its parent's default", tenants, "Tenant/b: {spec: {allowedAffinityClasses: [old, fast]}}", "", warns, "no default class applies"},
 		{"Tenant gets another default", tenants, "Tenant/a: {spec: {defaultAffinityClass: old}}", "", safe, ""},
 
-		{"a workload shows the cause", deployment("gpu", ""), dropsToleration, "", fails, "If the failure is intended, add --fail-on -pending,"},
-		{"a workload has the toleration", deployment("gpu", "tolerations: [{key: gpu, operator: Exists}]"), dropsToleration, "", fails, "new Pods of class gpu"},
+		{"a workload shows the cause", toleratesVendor + ", " + deployment("gpu", ""), dropsToleration, "", fails, "If the failure is intended, add --fail-on -pending,"},
+		{"a workload has the toleration", toleratesVendor + ", " + deployment("gpu", "tolerations: [{key: vendor, operator: Exists}]"), dropsToleration, "", fails, "new Pods of class gpu"},
 		{"a workload loses its grant", deployment("gpu", ""), revokesML, "", fails, "Deployment ml/train"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -228,11 +230,11 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 	}
 }
 
-func TestImpact_ReplacedTaintOfReservationGetsWholeCorrection(t *testing.T) {
+func TestImpact_ReplacedTaintOfReservationIsNamed(t *testing.T) {
 	t.Parallel()
 	got, report := impactOfPatches(t, readIdleCluster(t), parsePatch(t, "Node/gpu-1: {spec: {taints: [{key: t, effect: NoSchedule}]}}"))
 
-	const want = "(NodesUntainted)\n  fix: as an admin, keep the taint gpu:NoSchedule on node gpu-1, and do not add the taint t:NoSchedule to node gpu-1\n"
+	const want = "(NodesUntainted)\n  fix: as an admin, keep the taint gpu:NoSchedule on node gpu-1\n"
 	if got != regression.Fails || !strings.Contains(report, want) {
 		t.Errorf("want a failure with %q:\n%s", want, report)
 	}

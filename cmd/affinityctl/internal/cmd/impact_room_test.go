@@ -80,7 +80,7 @@ func TestImpact_NodesAndRoom(t *testing.T) {
 		{"the nodes of a NodePool are tainted", []string{zonalNode("new", "a", taint), db, pool("", "")}, move, 1, fails},
 		{"they are only starting", []string{zonalNode("new", "a", taint), db, pool("", "startupTaints: [{key: t, effect: NoSchedule}]")}, move, 1, mayLackRoom},
 		{"a NodePool can add the missing zone", []string{target, zonalDB, pool("", "")}, move, 1, mayLackRoom},
-		{"it cannot", []string{target, zonalDB, pool("", "requirements: [{key: topology.kubernetes.io/zone, operator: In, values: [a]}]")}, move, 1, `keep the selector karpenter.sh/nodepool=old in class "old"`},
+		{"it cannot", []string{target, zonalDB, pool("", "requirements: [{key: topology.kubernetes.io/zone, operator: In, values: [a]}]")}, move, 1, "fix: as an admin, add a node with another topology.kubernetes.io/zone"},
 
 		{"a victim finds no node", []string{target, urgentDB, batch}, move, 1, "1 workload would preempt other Pods"},
 		{"a victim runs again", []string{target, zonalNode("new", "b", ""), urgentDB, settledSet("batch", "2", "", "new-a", "new-b")}, move, 1, mayLackRoom},

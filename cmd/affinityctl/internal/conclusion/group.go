@@ -235,7 +235,9 @@ const maxCommands = 3
 // mergeEdits tries to make the command or patch of shared cover all the fixes, and reports whether it does.
 func mergeEdits(shared *fix.Fix, all []fix.Fix) bool {
 	if shared.Command == "" {
-		return !slices.ContainsFunc(all, func(f fix.Fix) bool { return f.Patch != shared.Patch || f.Command != "" })
+		return !slices.ContainsFunc(all, func(f fix.Fix) bool {
+			return f.Patch != shared.Patch || f.Manifest != shared.Manifest || f.Command != ""
+		})
 	}
 
 	var commands []string

@@ -30,8 +30,11 @@ func (b Budget) Cause() output.Cause {
 	cause := output.Cause{Severity: output.Blocking, Reason: ReasonBudget, Kind: "PodDisruptionBudget", Names: []string{b.Budget}, Problem: b.effect()}
 	if !b.Stops {
 		cause.Severity = output.Harmless
-	} else if b.Why == surge.TooFew {
-		cause.Details = []string{"Add a ready replica, or relax the budget."}
+	} else {
+		cause.Fixes = userFix(cmp.Or(map[string]string{
+			surge.Stale:  "wait until the disruption controller has updated it",
+			surge.Shared: "change the selectors, so that each Pod has only one budget",
+		}[b.Why], "first add a ready replica, or relax the budget"))
 	}
 	return cause
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file describes the causes that a drain and a maintenance plan have in common, and sums them up for a headline.
@@ -108,9 +110,27 @@ func PodCause(severity output.Severity, reason, pod, problem string) output.Caus
 	return output.Cause{Severity: severity, Reason: reason, Kind: "Pod", Names: []string{pod}, Problem: problem}
 }
 
+// MayNotFitCause describes a Pod or Machine that has a node, but is not certain to get it.
+func MayNotFitCause(kind, name, why string) output.Cause {
+	cause := PodCause(output.Uncertain, ReasonMayNotFit, name, why)
+	cause.Kind, cause.Fixes = kind, AddNodeFix("that it can use, or evict one Pod at a time and wait for its replacement")
+	return cause
+}
+
 // UnmanagedCause describes a Pod without a controller.
 func UnmanagedCause(pod string) output.Cause {
-	return PodCause(output.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
+	cause := PodCause(output.Blocking, ReasonUnmanaged, pod, "kubectl drain evicts such a Pod only if forced, and nothing recreates it")
+	cause.Fixes = userFix("first have its owner run it on another node, or delete it if it is no longer needed")
+	return cause
+}
+
+func userFix(text string) []fix.Fix {
+	return []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: text}}
+}
+
+// AddNodeFix returns the fix that provides a node. kind ends the sentence.
+func AddNodeFix(kind string) []fix.Fix {
+	return []fix.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "first add a new node " + kind}}
 }
 
 // BlockerCause describes a result of ReplacementBlocker. A denial loses the name of its Pod, so that the Pods of a
@@ -123,6 +143,8 @@ func (p *Predictor) BlockerCause(b *Blocker, replacement *placement.Request) out
 		cause.Problem = "its replacement would be denied"
 		cause.Details = []string{rejection.Problem}
 		cause.Fixes = rejection.Fixes
+	} else if replacement.NodeName == "" { // the message about spec.nodeName has its fix
+		cause.Fixes = userFix("first remove the toleration that covers node.kubernetes.io/unschedulable from its template")
 	}
 	return cause
 }
@@ -136,6 +158,12 @@ func NoPlaceCause(name string, preview *placement.Preview, possible []string) ou
 	if len(possible) > 0 {
 		cause.Problem = "no node fits after the other Pods move"
 	}
+
+	stage := ""
+	if len(cause.Obstacles) > 0 {
+		stage = cause.Obstacles[0].Stage
+	}
+	cause.Fixes = []fix.Fix{advise.FixForStage(stage)}
 	return cause
 }
 
@@ -152,10 +180,8 @@ func PreemptionCauses(previews map[string]*placement.Preview) (causes []output.C
 	}
 
 	for i := range causes {
-		causes[i].Details = []string{
-			output.ListBetween("These Pods would stop, and may find no other node: ", sets.List(victims), "."),
-			"Add a node first, unless they only hold spare capacity.",
-		}
+		causes[i].Details = []string{output.ListBetween("These Pods would stop, and may find no other node: ", sets.List(victims), ".")}
+		causes[i].Fixes = AddNodeFix("for it, unless those Pods only hold spare capacity")
 	}
 	return causes
 }
@@ -170,7 +196,9 @@ func UnreadCauses(notes []string) []output.Cause {
 // Cause describes the loss of the Pod.
 func (u Unreplaced) Cause() output.Cause {
 	if u.Fails {
-		return PodCause(output.Blocking, ReasonNotReplaced, u.Pod, u.Why)
+		cause := PodCause(output.Blocking, ReasonNotReplaced, u.Pod, u.Why)
+		cause.Fixes = userFix("cordon its node, and wait until the Pod has finished")
+		return cause
 	}
 	return PodCause(output.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)
 }

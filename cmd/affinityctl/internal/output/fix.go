@@ -1,12 +1,16 @@
 package output
 
 import (
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Fix formats the Ways of a list of fixes: the first after "fix:", and each other after "or:". A command or patch gets a
-// line that is never wrapped.
+// Fix formats the Ways of a list of fixes: the first after "fix:", and each other after "or:". A command, patch or manifest
+// gets lines that are never wrapped.
 func Fix(fixes []review.Fix, indent string, width int) (text string) {
 	for i, f := range Ways(fixes) {
 		label, instruction := "fix: ", f.Instruction()
@@ -23,6 +27,11 @@ func Fix(fixes []review.Fix, indent string, width int) (text string) {
 			text += indent + "run: " + escapeLine(f.Command) + "\n"
 		case f.Patch != "":
 			text += indent + "patch: " + escapeLine(f.Patch) + "\n"
+		case f.Manifest != "":
+			manifest, _ := yaml.JSONToYAML([]byte(f.Manifest)) // a scan has encoded it
+			for line := range strings.Lines(string(manifest)) {
+				text += indent + "    " + escapeLine(strings.TrimSuffix(line, "\n")) + "\n"
+			}
 		}
 	}
 	return text

@@ -66,7 +66,11 @@ func (p *SummaryPrinter) Explain(c *Cause) {
 
 	p.WriteString(Fix(c.Fixes, "  ", p.Width))
 	if c.Option.Text != "" {
-		p.Line(2, "fix: "+c.Option.String())
+		label := "fix: "
+		if len(c.Fixes) > 0 {
+			label = "or: "
+		}
+		p.Line(2, label+c.Option.String())
 	}
 }
 

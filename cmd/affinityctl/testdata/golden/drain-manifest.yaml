@@ -2,12 +2,12 @@
 # Pod is scheduled elsewhere. Delete it when you evict the node's Pods.
 # The drain of n1 is blocked: PodDisruptionBudget shop/db forbids an eviction, and Pod shop/db-1 fits on no other node.
 # PodDisruptionBudget shop/db: currently allows no evictions
-#   Add a ready replica, or relax the budget.
+#   fix: first add a ready replica, or relax the budget
 # Pod shop/db-1: no other node fits
 #   2 node(s): pod anti-affinity app=web on kubernetes.io/hostname not satisfied
 #   1 node(s): cpu requests 1500m, only 1 free
-#   A new node of the same type would help.
 #   Nodes that fit only the placeholder: n2, n3
+#   fix: as an admin, first add a new node of the same type
 # note: delete the placeholder before the drain, or give it a low priority with --priority-class
 # note: admission may change or deny the placeholder; not read: PriorityClass low
 # note: the snapshot lacks PriorityClass low: priority 0 is assumed

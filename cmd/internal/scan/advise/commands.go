@@ -1,12 +1,12 @@
 package advise
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -102,41 +102,74 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 	f.Text = fmt.Sprintf("exempt %s %s with an AffinityExemption for the user who creates its Pods, with namespaces: [%s] and a podSelector",
 		workload.Kind, workload.Name, workload.Namespace)
 
-	template := it.Workload.Template()
-	controller := podrequest.ControllerKind(it.Review.Evaluated)
-	if template == nil || controller == nil {
-		return f
-	}
-
-	// Select by the template's labels, without those that change with a revision or that the webhook manages.
-	selector := maps.Clone(template.PodLabels())
-	for _, key := range slices.Concat(changingLabels, decoded.ClassLabels(), decoded.ApplicationLabels()) {
-		delete(selector, key)
-	}
-	if len(selector) == 0 {
+	exemption := exemptionOf(it, "it ran before its namespace was governed")
+	if exemption == nil {
 		return f
 	}
 
 	f.Text = fmt.Sprintf("exempt %s %s, and with it every Pod of a %s in namespace %s that is labelled %s",
-		workload.Kind, workload.Name, controller.Kind, workload.Namespace, labels.FormatLabels(selector))
+		workload.Kind, workload.Name, exemption.Spec.OwnerKind.Kind, workload.Namespace, labels.FormatLabels(stableLabels(it.Workload.Template())))
 	if reachesReservedNodes(c, it) { // offer no command, because other namespaces rely on those nodes
+		f.Manifest = manifestOf(exemption)
 		return withCost(f, "this may let Pods use reserved nodes")
 	}
+	return fixbuilder.WithDryRunOfCreation(f, manifestOf(exemption))
+}
 
-	exemption := map[string]any{
-		"apiVersion": v1alpha1.GroupVersion.String(),
-		"kind":       state.AffinityExemption.Kind,
-		"metadata":   map[string]string{"name": strings.ToLower(workload.Namespace + "." + workload.Kind + "." + workload.Name)},
-		"spec": map[string]any{
-			"usernames":   policy.Creators(*controller),
-			"namespaces":  []string{workload.Namespace},
-			"podSelector": map[string]any{"matchLabels": selector},
-			"ownerKind":   v1alpha1.OwnerKind{Group: controller.Group, Kind: controller.Kind},
-			"reason":      "it ran before its namespace was governed",
+// exemptionOf returns the narrowest exemption for the Pods of a workload, or nil if no labels can select them.
+func exemptionOf(it *admit.Item, reason string) *v1alpha1.AffinityExemption {
+	workload, template := it.Workload.Object, it.Workload.Template()
+	controller := podrequest.ControllerKind(it.Review.Evaluated)
+	if template == nil || controller == nil {
+		return nil
+	}
+
+	selector := map[string]v1alpha1.LabelValue{}
+	for key, value := range stableLabels(template) {
+		selector[key] = v1alpha1.LabelValue(value)
+	}
+	if len(selector) == 0 {
+		return nil
+	}
+
+	return &v1alpha1.AffinityExemption{
+		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: state.AffinityExemption.Kind},
+		ObjectMeta: metav1.ObjectMeta{Name: strings.ToLower(workload.Namespace + "." + workload.Kind + "." + workload.Name)},
+		Spec: v1alpha1.AffinityExemptionSpec{
+			Usernames:   policy.Creators(*controller),
+			Namespaces:  []string{workload.Namespace},
+			PodSelector: &v1alpha1.PodSelector{MatchLabels: selector},
+			OwnerKind:   &v1alpha1.OwnerKind{Group: controller.Group, Kind: controller.Kind},
+			Reason:      reason,
 		},
 	}
-	text, _ := json.Marshal(exemption, json.Deterministic(true)) // plain data cannot fail to encode
-	return fixbuilder.WithDryRunOfCreation(f, string(text))
+}
+
+// stableLabels returns the labels of a template, without those that change with a revision or that the webhook manages.
+func stableLabels(template *admit.Item) map[string]string {
+	stable := maps.Clone(template.PodLabels())
+	for _, key := range slices.Concat(changingLabels, decoded.ClassLabels(), decoded.ApplicationLabels()) {
+		delete(stable, key)
+	}
+	return stable
+}
+
+func manifestOf(exemption *v1alpha1.AffinityExemption) string {
+	text, _ := json.Marshal(exemption) // plain data cannot fail to encode
+	return string(text)
+}
+
+// withDaemonExemption gives a fix that advises an exemption the manifest for the DaemonSet of a Pod or template. It leaves the
+// fix of any other workload as it is.
+func withDaemonExemption(it *admit.Item, f fix.Fix) fix.Fix {
+	if it.Workload == nil || it.Workload.Kind != inventory.DaemonSet {
+		return f
+	}
+	if exemption := exemptionOf(it, "it must run on every node"); exemption != nil {
+		f.Manifest = manifestOf(exemption)
+		return withCost(f, "anyone there can use these labels")
+	}
+	return f
 }
 
 // reachesReservedNodes reports whether a Pod could run on nodes that are reserved for other namespaces.

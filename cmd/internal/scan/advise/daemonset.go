@@ -29,12 +29,12 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 	}
 
 	exclude := correct("before the nodes join, exclude them in its node affinity")
-	permit := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "grant its namespace the class"}
+	permit := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace, if it must run on every node"}
 	if it.Request.Pod.MayBeNodeAgent() { // the new nodes may need it
 		exclude.Text = "if it need not run there, exclude those nodes in its node affinity before they join"
-		permit = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for this node agent"}
+		permit.Text = "create an AffinityExemption for this node agent"
 	}
-	return newAdvice(problem, exclude, permit)
+	return newAdvice(problem, exclude, withDaemonExemption(it, permit))
 }
 
 // OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.

@@ -4,11 +4,11 @@
 //
 // docs/reference/messages.md#fixes says how fixes are ordered, and when a fix has a command.
 //
-// # Corrections
+// # Changes
 //
 // The correction of a change (CorrectChange) comes from comparing the policy and the nodes before and after
-// it. It is not simulated, and can keep more than the workload needs. There is none for a workload that only
-// has to move or may lack room, or if the change takes nothing away.
+// it. It is not simulated, and exists only for a line that the change drops or misspells. If a change has no other fix,
+// package compare adds a general one from last_resort.go.
 //
 // # Tolerations and other classes
 //

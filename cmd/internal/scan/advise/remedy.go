@@ -97,11 +97,11 @@ func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
 }
 
 // mayHaveWrongSelector reports whether a Pod fails on its own node constraints, and nothing shows that they are right.
-// They are if they select a NodePool. If a predicted change stops an existing workload, its correction is the fix.
+// They are if they select a NodePool. They are also right for a workload that a predicted change does not write.
 func (a *adviser) mayHaveWrongSelector(f *diagnose.Fact) bool {
 	selectsNodePool := len(f.Growth.Pools) > 0 || f.Growth.PoolRefusal != nil
-	isNew := targetOf(a.Cluster, f.Item).unsaved && !f.Item.TemplateOrSelf().IsReplacedByChange()
-	return f.Restart.Failure.Cause.Kind == restart.CauseSelector && !selectsNodePool && (a.Cluster.Change == nil || isNew)
+	isWritten := targetOf(a.Cluster, f.Item).unsaved
+	return f.Restart.Failure.Cause.Kind == restart.CauseSelector && !selectsNodePool && (a.Cluster.Change == nil || isWritten)
 }
 
 // chooseFullClass returns the fix for Pods that no node suits, if the classes that they need have no room for all of them

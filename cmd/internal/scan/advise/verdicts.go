@@ -76,6 +76,9 @@ func (a *adviser) proposeForVerdict(it *admit.Item) []fix.Fix {
 		if isCreatedPod && f.Patch != "" && f.Object == fixObject(it.Object) {
 			proposed[i].Text += ", and create the Pod again" // its constraints are immutable
 		}
+		if f.Kind == fix.Exempt && it.Verdict == review.Denied {
+			proposed[i] = withDaemonExemption(it, f)
+		}
 		if f.Kind == fix.ChooseClass && !mayLackGrant {
 			proposed[i] = a.narrowChoice(it, f)
 		}

@@ -155,6 +155,11 @@ func (a *Access) hasTaintOf(node, className string) bool {
 	})
 }
 
+func (a *Access) hasClass(name string) bool {
+	_, err := a.policies.Class(name)
+	return err == nil
+}
+
 // nodesOf returns the names of the nodes of a class. A missing or invalid class has none.
 func (a *Access) nodesOf(name string) []string {
 	if names, cached := a.members[name]; cached {

@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -99,6 +100,7 @@ type obstacle struct {
 	cause      *restart.Cause
 	isShortage bool // the Pod would fit on empty nodes
 	volumes    volumeAccess
+	lastResort fix.Fix // for a report that has no other fix
 }
 
 // doubtedPod identifies a simulation whose result is unknown. If it is the same before and after a change, the

@@ -47,7 +47,7 @@ func Run(in Sides) *Differences {
 	}
 
 	r.comparePlatforms(&in)
-	r.addCorrections(&in)
+	r.addFixes(&in)
 	return r
 }
 

@@ -1,32 +1,29 @@
 package compare
 
 import (
-	"cmp"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file gives each workload that a change harms its first fix: the correction, which leaves out the harmful part of
-// the change. losses.go and lost_nodes.go find what each workload has to keep.
+// This file gives each workload that a change harms its fixes. losses.go finds the lines that the change drops or
+// misspells, and lost_nodes.go finds the step that has to precede a change of Nodes.
 
 // harm is what a change does to the Pods and templates of one workload.
 type harm struct {
-	changes    []*Change
-	results    sets.Set[diagnose.Result]
-	violations sets.Set[review.Reason] // those that it did not have before
-	wasExempt  bool
-	rivals     []inventory.Object // the workloads that take the capacity which it needs
+	changes []*Change
+	results sets.Set[diagnose.Result]
+	rivals  []inventory.Object // the workloads that take the capacity which it needs
 }
 
-// harmfulResults has the results that call for a correction. To move Pods, or to clear reserved nodes, is usually the
+// harmfulResults has the results that call for a fix. To move Pods, or to clear reserved nodes, is usually the
 // purpose of a change.
 var harmfulResults = sets.New(diagnose.ResultDenied, diagnose.ResultPending, diagnose.ResultEvicted, diagnose.ResultPreempts,
 	diagnose.ResultMismatched, diagnose.ResultStale, diagnose.ResultTolerated)
@@ -45,18 +42,12 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 			continue
 		}
 		if all[c.Owner()] == nil {
-			all[c.Owner()] = &harm{results: sets.New[diagnose.Result](), violations: sets.New[review.Reason]()}
+			all[c.Owner()] = &harm{results: sets.New[diagnose.Result]()}
 		}
 
 		h := all[c.Owner()]
 		h.changes = append(h.changes, c)
 		h.results.Insert(results...)
-		if c.Before.rank() == review.RankClean && c.After.rank() != review.RankClean {
-			h.violations.Insert(c.After.Reason)
-		}
-		if c.Before.Reason == review.Exempt && c.After.Reason != review.Exempt {
-			h.wasExempt = true
-		}
 		if c.Cause != nil && h.rivals == nil {
 			h.rivals = c.Cause.Rivals
 		}
@@ -64,42 +55,89 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 	return all
 }
 
-// addCorrections corrects the change for each workload that it harms. If the change takes nothing from a workload,
-// the correction keeps the workloads that take its capacity where they are, or else keeps the classes that the
-// change edits.
-func (r *Differences) addCorrections(in *Sides) {
+// addFixes completes and orders the fixes of each workload that the change harms.
+func (r *Differences) addFixes(in *Sides) {
+	for _, c := range r.Changes {
+		c.wordForChange(in.Before.Access)
+	}
+
 	for workload, h := range r.findHarms() {
 		found := &correction.Correction{}
-		keepLosses(found, in, workload, h)
-		if found.IsEmpty() {
-			for _, rival := range h.rivals {
-				keepLosses(found, in, rival, &harm{results: sets.New(diagnose.ResultPending)})
-			}
-		}
-		if found.IsEmpty() {
-			keepEditedClasses(found, in, append([]inventory.Object{workload}, h.rivals...))
-		}
-		if found.IsEmpty() {
+		d := newCorrector(found, in, workload, h)
+		if d == nil {
 			continue
 		}
 
+		d.keepLosses()
+		if found.IsEmpty() { // a line that a rival loses may be what sends it to these nodes
+			for _, rival := range h.rivals {
+				if ofRival := newCorrector(found, in, rival, &harm{}); ofRival != nil {
+					ofRival.keepLosses()
+				}
+			}
+		}
+		lost := d.lostNodes()
+		if len(lost) > 0 {
+			d.prepareForLoss(lost)
+		}
+
 		for _, c := range h.changes {
+			c.addLastResort()
 			c.Correction = *found
-			c.Fixes = found.Order(c.Fixes)
+			if !found.IsEmpty() {
+				c.Fixes = found.Order(c.Fixes)
+			} else if len(lost) > 0 {
+				c.Fixes = ifNodesAreMeant(c.Fixes)
+			}
 			if c.Causes(diagnose.ResultPending) {
-				c.After.Pending = advise.Sentence(c.Advice)
+				c.After.Pending = advise.Sentence(advise.Advice{Problem: c.Problem, Fixes: fix.Order(c.Fixes)})
 			}
 		}
 	}
+
+	for _, c := range r.Changes {
+		c.addLastResort()
+	}
 }
 
-// keepEditedClasses keeps the classes of the workloads, whichever of their fields the change edits.
-func keepEditedClasses(c *correction.Correction, in *Sides, workloads []inventory.Object) {
-	for _, workload := range workloads {
-		for _, class := range cmp.Or(in.After.footprints[workload], &footprint{}).limit.Classes {
-			if old, existed := in.Before.Access.specs[class.Name()]; existed && !equality.Semantic.DeepEqual(old, in.After.Access.specs[class.Name()]) {
-				c.Add(correction.KeepClassSpec, class.Name())
-			}
+// wordForChange rewords the first fix of a scan for a change that is not applied yet.
+func (c *Change) wordForChange(before *Access) {
+	if len(c.Fixes) == 0 {
+		return
+	}
+	switch first := &c.Fixes[0]; {
+	case first.Kind == fix.MoveData: // it must be safe to follow unread
+		first.Text = "first copy its data to a new volume inside the class, and keep the old volume until you have checked the copy"
+	case first.Kind == fix.CreateClass && c.After.Reason == review.ClassNotFound && !before.hasClass(c.After.Class):
+		first.Text = "create class " + c.After.Class + " in the same change; if it reserves nodes, pass their taint too"
+	}
+}
+
+// ifNodesAreMeant words the fixes of a change of Nodes. They adapt the workload for good, which is wrong if the change names
+// the wrong node. Correction.Order words those that widen access.
+func ifNodesAreMeant(fixes []fix.Fix) []fix.Fix {
+	for i, f := range fixes {
+		if !fix.Widens(f) {
+			fixes[i] = fix.IfIntended(f)
 		}
+	}
+	return fixes
+}
+
+// addLastResort adds a general fix if no trial has found a specific one. A fix that only inspects does not count.
+func (c *Change) addLastResort() {
+	isSpecific := func(f fix.Fix) bool { return f.Kind != fix.Inspect || c.Cause == nil }
+	if c.LeavesPlatform || slices.ContainsFunc(c.Fixes, isSpecific) {
+		return
+	}
+
+	after := c.After.details()
+	switch {
+	case c.Causes(diagnose.ResultPending):
+		c.Fixes = slices.Insert(c.Fixes, 0, after.pending.lastResort)
+	case c.Causes(diagnose.ResultMismatched) && after.daemonNodes != nil, c.Causes(diagnose.ResultEvicted) && after.daemonNodes != nil:
+		c.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "if it must stay there, first adapt its class, node constraints or tolerations to that node"}}
+	case c.isWorstCaused(diagnose.ResultCapacity):
+		c.Fixes = []fix.Fix{advise.MakeRoom(after.roomWarning.kind)}
 	}
 }

@@ -6,9 +6,11 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // footprint has the classes and nodes that a workload or release uses on one side of a change.
@@ -20,6 +22,7 @@ type footprint struct {
 	source     classSource
 	isInjected bool                    // the webhook adds the constraints of its class to a new Pod
 	mayUseNext func(*corev1.Node) bool // the nodes of its next rollout; set only for a workload after the change
+	restartFix func() fix.Fix          // likewise; it runs a simulation
 
 	named     string           // its class, unless that is a default
 	namedBy   inventory.Object // its release, or else the workload
@@ -49,6 +52,7 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 	}
 	if scan.Cluster.IsAfterChange() {
 		f.mayUseNext = nodeFilterOf(scan, w, f)
+		f.restartFix = func() fix.Fix { return advise.RestartFix(scan.Diagnosis, scan.Trials, first) }
 	}
 	if w.Release != nil && !f.isWritten {
 		f.namedBy = inventory.ReleaseObject(w.Release)

@@ -2,24 +2,28 @@ package compare
 
 import (
 	"cmp"
+	"iter"
+	"maps"
 	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/classref"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// This file builds the first fix of a harmful change, which is to leave out the part of it that does the harm. For
-// example, if an edit of class gpu drops a toleration, the fix is "keep the toleration of gpu:NoSchedule in class gpu".
+// This file finds the lines that a harmful change drops or misspells. For example, if an edit of class gpu drops a
+// toleration, the first fix is "keep the toleration of gpu:NoSchedule in class gpu".
 
 // corrector finds what a change takes from one workload. Each method whose name starts with keep checks for one kind of
 // loss, and adds the step that would prevent it to the Correction.
@@ -32,18 +36,22 @@ type corrector struct {
 	used                   []*corev1.Node // the nodes that it can use before the change
 }
 
-// keepLosses adds a step for everything that a workload uses and that the change takes away.
-func keepLosses(c *correction.Correction, in *Sides, workload inventory.Object, h *harm) {
-	d := corrector{
+// newCorrector returns nil for a new workload, which has nothing to keep.
+func newCorrector(c *correction.Correction, in *Sides, workload inventory.Object, h *harm) *corrector {
+	d := &corrector{
 		Correction: c, harm: h, workload: workload,
 		was: in.Before.footprints[workload], is: in.After.footprints[workload],
 		before: in.Before.Access, after: in.After.Access,
 	}
-	if d.was == nil || d.is == nil { // a new workload has nothing to keep
-		return
+	if d.was == nil || d.is == nil {
+		return nil
 	}
 	d.used = slices.DeleteFunc(slices.Clone(d.before.nodes), func(node *corev1.Node) bool { return !d.was.uses(node) })
+	return d
+}
 
+// keepLosses adds a step for each line that the workload needs, and that the change drops or misspells.
+func (d *corrector) keepLosses() {
 	if class, err := d.before.policies.Class(cmp.Or(d.was.class, d.is.class)); err == nil {
 		d.keepClass(class)
 	}
@@ -54,106 +62,108 @@ func keepLosses(c *correction.Correction, in *Sides, workload inventory.Object, 
 	}
 	d.keepChoiceOfClass()
 	d.keepReservedNodes()
-	d.keepExemptions()
-	d.keepNodes()
-	d.offerToleration()
-	if d.IsEmpty() {
-		d.keepEditedObject()
-	}
+	d.keepLabels()
 }
 
-// keepClass keeps a class, the permission to name it, its nodes and its tolerations.
+// keepClass keeps the permission to name a class, its selector and its tolerations.
 func (d *corrector) keepClass(old *affinityclass.Class) {
 	name, namespace := old.Name(), d.workload.Namespace
 	edited, err := d.after.policies.Class(name)
 	if err != nil {
-		d.Add(correction.KeepClass, name)
 		return
 	}
 
-	// A list of allowed classes also grants reserved nodes, so it must not get a class that the namespace could not use before.
-	couldUse := d.before.policies.NamespacePolicy(namespace).Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
-	nsPolicy := d.after.policies.NamespacePolicy(namespace)
-	losesPermission := couldUse && !nsPolicy.Allows(name)
-	if losesPermission && !nsPolicy.Missing {
-		if d.before.policies.NamespacePolicy(namespace).Restricted {
-			d.AddFor(correction.KeepAllowed, name, namespace)
-		} else {
-			d.Add(correction.KeepUnrestricted, namespace)
-			d.offerFirst(classref.Allow(namespace, name, nsPolicy))
-		}
+	// A list of allowed classes also grants reserved nodes, so it must not get a class that the namespace could not use
+	// before. A new list has probably forgotten a class that a workload names.
+	oldPolicy, nsPolicy := d.before.policies.NamespacePolicy(namespace), d.after.policies.NamespacePolicy(namespace)
+	couldUse := oldPolicy.Allows(name) && !slices.Contains(d.before.rulesOf(namespace).reserved, name)
+	losesPermission := couldUse && !nsPolicy.Allows(name) && !nsPolicy.Missing
+	if losesPermission && (oldPolicy.Restricted || d.was.named == name) {
+		d.AddFor(correction.KeepAllowed, name, namespace)
 	}
 
-	// A verdict depends on the selector itself, whichever nodes exist.
-	members := sets.New(d.after.nodesOf(name)...)
-	isLost := func(node *corev1.Node) bool { return old.Has(node) && !edited.Has(node) && !members.Has(node.Name) }
-	violatesSelector := d.violations.HasAny(review.ContractBroken, review.FenceBroken)
-	needsSelector := len(members) == 0 || violatesSelector || slices.ContainsFunc(d.used, isLost)
-	if needsSelector && encodeSelector(old) != encodeSelector(edited) {
-		d.keepField(old, edited, correction.KeepSelector, old.String())
+	// The fields of a class depend on each other and on its nodes. To restore only the toleration of a renamed taint would
+	// leave a reserved pool open.
+	if old.CountChangedFields(edited, affinityclass.ScalesFromZero) > 1 || d.editsNodesOf(name) {
+		return
+	}
+	if MisspellsSelector(old, edited, d.after.nodes) {
+		d.AddFor(correction.KeepSelector, name, old.String())
 	}
 	if hasOwnClass := !d.was.limit.ByNamespace; hasOwnClass { // a class that is only allowed gives a Pod no tolerations
 		for _, taint := range lostTolerations(old, edited) {
-			d.keepField(old, edited, correction.KeepToleration, taint)
+			d.AddFor(correction.KeepToleration, name, taint)
 		}
 	}
 }
 
-// keepField keeps one field of a class, or the whole class if several have changed. The fields depend on each other:
-// to restore only the toleration of a renamed taint would leave a reserved pool open.
-func (d *corrector) keepField(old, edited *affinityclass.Class, kind correction.Kind, value string) {
-	switch {
-	case d.keepClassAndNodes(old.Name()):
-	case old.CountChangedFields(edited, affinityclass.ScalesFromZero) > 1:
-		d.Add(correction.KeepClassSpec, old.Name())
-	default:
-		d.AddFor(kind, old.Name(), value)
+// MisspellsSelector reports whether an edit of a class's selector leaves it no node, or replaces one of its nodes with a
+// label that no node has.
+func MisspellsSelector(old, edited *affinityclass.Class, nodes []*corev1.Node) bool {
+	if !slices.ContainsFunc(nodes, edited.Has) {
+		return encodeSelector(old) != encodeSelector(edited)
 	}
+	if losesNode := slices.ContainsFunc(nodes, func(node *corev1.Node) bool { return old.Has(node) && !edited.Has(node) }); !losesNode {
+		return false
+	}
+
+	added := selectedLabels(edited).Difference(selectedLabels(old))
+	for _, node := range nodes {
+		for key, value := range node.Labels {
+			added.Delete(key + "=" + value)
+		}
+	}
+	return len(added) > 0
 }
 
-// keepChoiceOfClass keeps the annotation or the default that gives the workload its class.
+// selectedLabels returns each key=value that the selector of a class asks for.
+func selectedLabels(class *affinityclass.Class) sets.Set[string] {
+	all := sets.New[string]()
+	for _, term := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
+		for _, requirement := range term.MatchExpressions {
+			if requirement.Operator != corev1.NodeSelectorOpIn {
+				continue
+			}
+			for _, value := range requirement.Values {
+				all.Insert(requirement.Key + "=" + value)
+			}
+		}
+	}
+	return all
+}
+
+// keepChoiceOfClass keeps the annotation or the default that gives the workload its class, unless the change replaces it
+// with another class that exists.
 func (d *corrector) keepChoiceOfClass() {
 	namespace := d.workload.Namespace
-	oldSettings, wasGoverned := d.before.policies.Namespace(namespace)
-	settings, isGoverned := d.after.policies.Namespace(namespace)
-	if d.was.class == d.is.class || !wasGoverned || !isGoverned {
+	_, wasGoverned := d.before.policies.Namespace(namespace)
+	_, isGoverned := d.after.policies.Namespace(namespace)
+	if d.was.class == d.is.class || !wasGoverned || !isGoverned || !d.after.hasClass(d.was.class) {
 		return
 	}
 
-	owner := d.is.namedBy.Kind + " " + d.is.namedBy.Name
-	isNamedByRelease := d.is.namedBy != d.workload
-	namesOtherClass := d.was.named != d.is.named && (d.is.isWritten || isNamedByRelease)
-	switch {
-	case namesOtherClass && d.was.named == "":
-		d.AddFor(correction.SkipNamedClass, d.is.named, owner)
-	case namesOtherClass:
-		d.AddFor(correction.KeepNamedClass, d.was.named, owner)
+	if d.was.named != "" {
+		isNamedByRelease := d.is.namedBy != d.workload
+		if !d.after.hasClass(d.is.named) && (d.is.isWritten || isNamedByRelease) {
+			d.AddFor(correction.KeepNamedClass, d.was.named, d.is.namedBy.Kind+" "+d.is.namedBy.Name)
+		}
+		return
 	}
-
-	// A namespace's default is stricter than the cluster's, so one cannot take the place of the other.
-	old := d.before.policies.NamespacePolicy(namespace)
-	switch {
-	case d.was.named != "" || old.Default == d.after.policies.NamespacePolicy(namespace).Default: // it loses no default
-	case old.Default != "" && !old.DefaultByCluster:
-		d.AddFor(correction.KeepDefault, old.Default, namespace)
-	case settings.DefaultClass != oldSettings.DefaultClass:
-		d.Add(correction.SkipDefault, namespace)
-	case !slices.Equal(d.before.policies.DefaultClasses(), d.after.policies.DefaultClasses()):
-		d.Add(correction.KeepClusterDefault, policy.IsDefaultClassAnnotation)
+	if old := LostDefault(d.before.policies, d.after.policies, namespace); old != "" {
+		d.AddFor(correction.KeepDefault, old, namespace)
 	}
 }
 
-// keepEditedObject keeps the settings of the namespace or the workload, if no single loss explains the harm.
-func (d *corrector) keepEditedObject() {
-	oldSettings, _ := d.before.policies.Namespace(d.workload.Namespace)
-	settings, isGoverned := d.after.policies.Namespace(d.workload.Namespace)
-	isLost := func(node *corev1.Node) bool { return d.was.accepts(node) && !d.is.accepts(node) }
-
-	if isGoverned && settings != oldSettings {
-		d.Add(correction.KeepSettings, d.workload.Namespace)
-	} else if d.is.isWritten && slices.ContainsFunc(d.used, isLost) {
-		d.Add(correction.KeepConstraints, d.workload.Kind+" "+d.workload.Name)
+// LostDefault returns the default class of a namespace if a change drops it or misspells it, and otherwise "". A
+// namespace's default is stricter than the cluster's, so one cannot take the place of the other.
+func LostDefault(before, after *policy.Snapshot, namespace string) string {
+	was, is := before.NamespacePolicy(namespace), after.NamespacePolicy(namespace)
+	_, err := after.Class(is.Default)
+	isReplaced := err == nil && !is.DefaultByCluster
+	if was.DefaultByCluster || was.Default == is.Default || isReplaced || !is.Allows(was.Default) {
+		return ""
 	}
+	return was.Default
 }
 
 // keepReservedNodes keeps the access to nodes that become reserved for others. That is only for a workload that has
@@ -174,33 +184,66 @@ func (d *corrector) keepReservedNodes() {
 		wasAllowed := slices.Contains(d.before.policies.NamespacePolicy(namespace).Allowed, class)
 
 		switch {
-		case !needsClass:
-		case d.Has(correction.KeepClassSpec, class): // that step keeps its grants too
-		case slices.Contains(reservedBefore, class):
-			d.keepOutOfClass(class, sets.New(usable...).Delete(d.before.nodesOf(class)...))
+		case !needsClass || slices.Contains(reservedBefore, class):
 		case wasGrantedByClass:
 			d.AddFor(correction.KeepGrant, class, namespace)
 		case wasAllowed && !d.after.policies.NamespacePolicy(namespace).Allows(class): // keepClass restores that grant
+		case d.hasFix(fix.Exempt): // it opens the pool to fewer Pods
 		default:
-			d.undoReservation(class)
 			d.offerFirst(classref.Grant(namespace, class))
 		}
 	}
 }
 
-// undoReservation keeps a class from starting to reserve its nodes.
-func (d *corrector) undoReservation(class string) {
-	switch old, existed := d.before.specs[class]; {
-	case d.keepClassAndNodes(class):
-	case !existed:
-		d.Add(correction.SkipClass, class)
-	case old.Exclusive == nil:
-		d.Add(correction.KeepClassSpec, class)
+// keepLabels keeps the labels without which the workload's new Pods find no node. It leaves out a node that gets the
+// label of another pool, because that is a move.
+func (d *corrector) keepLabels() {
+	if !d.results.Has(diagnose.ResultPending) {
+		return
+	}
+
+	for _, old := range d.used {
+		edited := d.after.nodesByName[old.Name]
+		if edited == nil || !d.is.selects(old) || d.is.selects(edited) {
+			continue
+		}
+		for _, key := range slices.Sorted(maps.Keys(old.Labels)) {
+			restored := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: old.Name, Labels: labels.Merge(edited.Labels, labels.Set{key: old.Labels[key]})}}
+			if d.is.selects(restored) && !JoinsOtherPool(edited, key, slices.Values(d.before.nodes)) {
+				d.AddFor(correction.KeepLabel, key+"="+old.Labels[key], old.Name)
+			}
+		}
 	}
 }
 
-// offerFirst puts a fix first among those that adapt to the change instead of undoing it. If the workload has a fix of
-// that kind already, it moves that fix to the front instead.
+// JoinsOtherPool reports whether one of the nodes before a change has the value that an edited node gets for a label.
+func JoinsOtherPool(edited *corev1.Node, key string, before iter.Seq[*corev1.Node]) bool {
+	value, hasLabel := edited.Labels[key]
+	for node := range before {
+		if hasLabel && labels.Set(node.Labels).Has(key) && node.Labels[key] == value {
+			return true
+		}
+	}
+	return false
+}
+
+// editsNodesOf reports whether the change labels or taints a node of a class.
+func (d *corrector) editsNodesOf(class string) bool {
+	return slices.ContainsFunc(slices.Concat(d.before.nodesOf(class), d.after.nodesOf(class)), func(name string) bool {
+		was, is := d.before.nodesByName[name], d.after.nodesByName[name]
+		isEdited := was != nil && is != nil && was != is
+		return isEdited && (!labels.Equals(was.Labels, is.Labels) || !reflect.DeepEqual(was.Spec.Taints, is.Spec.Taints))
+	})
+}
+
+func (d *corrector) hasFix(kind fix.Kind) bool {
+	return slices.ContainsFunc(d.changes, func(c *Change) bool {
+		return slices.ContainsFunc(c.Fixes, func(f fix.Fix) bool { return f.Kind == kind })
+	})
+}
+
+// offerFirst puts a fix first among those that accept the change. If the workload has a fix of that kind already, it moves
+// that fix to the front instead.
 func (d *corrector) offerFirst(f fix.Fix) {
 	for _, c := range d.changes {
 		best, others := f, c.Fixes
@@ -209,27 +252,5 @@ func (d *corrector) offerFirst(f fix.Fix) {
 			others = slices.Delete(others, at, at+1)
 		}
 		c.Fixes = slices.Insert(others, 0, best)
-	}
-}
-
-// keepOutOfClass keeps the selector or the labels through which nodes would join a class that exists on both sides.
-func (d *corrector) keepOutOfClass(class string, nodes sets.Set[string]) {
-	old, _ := d.before.policies.Class(class)
-	edited, _ := d.after.policies.Class(class)
-	for _, node := range sets.List(nodes) {
-		if old.Has(d.after.nodesByName[node]) {
-			d.Add(correction.KeepNodeSpec, node)
-		} else {
-			d.keepField(old, edited, correction.KeepSelector, old.String())
-		}
-	}
-}
-
-func (d *corrector) keepExemptions() {
-	for _, old := range d.before.policies.Exemptions() {
-		isSame := func(e *affinityclass.Exemption) bool { return reflect.DeepEqual(e.Spec(), old.Spec()) }
-		if d.wasExempt && !slices.ContainsFunc(d.after.policies.Exemptions(), isSame) {
-			d.Add(correction.KeepExemption, old.Name())
-		}
 	}
 }

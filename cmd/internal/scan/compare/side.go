@@ -165,7 +165,7 @@ func obstacleOf(scan Scan, obstacles *advise.Obstacles, it *admit.Item) *obstacl
 	if advice == nil {
 		return nil
 	}
-	return &obstacle{Advice: *advice, cause: fact.Cause, isShortage: fact.IsShortage(), volumes: volumeAccessOf(scan, &fact)}
+	return &obstacle{Advice: *advice, cause: fact.Cause, isShortage: fact.IsShortage(), volumes: volumeAccessOf(scan, &fact), lastResort: advise.LastResort(&fact)}
 }
 
 // stallOf returns why the rollout of a workload stalls on the changed nodes, or "". For the scan before the change,

@@ -18,11 +18,11 @@ func TestFix_JoinsStepsAndMergesNames(t *testing.T) {
 
 	c.AddFor(KeepGrant, "gpu", "ml")
 	other.AddFor(KeepGrant, "gpu", "lab", "ml")
-	other.Add(KeepClass, "spot")
+	other.AddFor(KeepSelector, "spot", "pool=spot")
 	c.Merge(other)
 
 	want := fix.Fix{Kind: fix.CorrectChange, Actor: fix.Admin,
-		Text: `keep Deployment train in class "gpu", and keep lab, ml in spec.exclusive.namespaces of class "gpu", and keep class "spot"`}
+		Text: `keep Deployment train in class "gpu", and keep lab, ml in spec.exclusive.namespaces of class "gpu", and keep the selector pool=spot in class "spot"`}
 	if diff := cmp.Diff(want, c.Fix()); diff != "" {
 		t.Error(diff)
 	}
@@ -58,7 +58,7 @@ func TestOrder(t *testing.T) {
 	grant := fix.Fix{Kind: fix.GrantClass, Text: "grant the class"}
 	edit := fix.Fix{Kind: fix.RemoveConstraint, Text: "if it can run elsewhere, remove the selector"}
 	var none, keepsClass, keepsGrant Correction
-	keepsClass.Add(KeepClassSpec, "gpu")
+	keepsClass.AddFor(KeepSelector, "gpu", "pool=gpu")
 	keepsGrant.AddFor(KeepGrant, "gpu", "ml")
 
 	for name, tt := range map[string]struct {
@@ -67,10 +67,11 @@ func TestOrder(t *testing.T) {
 		want       []string
 	}{
 		"the correction leads": {keepsClass, []fix.Fix{edit, grant},
-			[]string{`do not change class "gpu"`, "if you mean it and it can run elsewhere, remove the selector", "if you mean it, grant the class"}},
+			[]string{`keep the selector pool=gpu in class "gpu"`, "if you mean it and it can run elsewhere, remove the selector", "if you mean it, grant the class"}},
 		"a fix repeats the correction": {keepsGrant, fix.Order([]fix.Fix{grant}), []string{`keep ml in spec.exclusive.namespaces of class "gpu"`}},
 		"no correction":                {none, []fix.Fix{grant, edit}, []string{edit.Text, "if you mean it, grant the class"}},
-		"only a grant":                 {none, []fix.Fix{grant}, []string{"do not apply this change as it is", "if you mean it, grant the class"}},
+		"a fix joins an ordered grant": {none, append(fix.Order([]fix.Fix{grant}), edit), []string{edit.Text, "if you mean it, grant the class"}},
+		"only a grant":                 {none, []fix.Fix{grant}, []string{"change it to run on nodes that it may use", "if you mean it, grant the class"}},
 	} {
 		var got []string
 		for _, f := range tt.correction.Order(tt.fixes) {

@@ -12,7 +12,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -105,8 +104,10 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 		}
 
 		f.Correction = c.correctClass(name)
-		if is.Reason == checks.ReasonNodesNotTolerated && f.Correction.Has(correction.SkipTaint) {
+		if is.Reason == checks.ReasonNodesNotTolerated && c.gainsTaint(edited) {
 			f.Fixes = []fix.Fix{{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "have class " + name + " tolerate each new taint in the same change"}}
+		} else if f.Fixes == nil && f.Correction.IsEmpty() {
+			f.Fixes = []fix.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "first give class " + name + " a node that its Pods can use, or have it tolerate the taints of its own nodes"}}
 		}
 		if was.CanRun() {
 			f.fail(is)

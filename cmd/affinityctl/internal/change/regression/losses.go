@@ -65,7 +65,7 @@ func (f *Finding) fail(result *plainpod.Result) {
 	f.Severity = diagnose.Problem
 }
 
-// orderFixes puts the correction first.
+// orderFixes puts the correction first, if there is one.
 func (f *Finding) orderFixes() {
 	if f.failOn != "" && f.Correction.IsEmpty() && len(f.Fixes) == 0 {
 		f.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "first give the namespace a class that it can use"}}

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/checks"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -188,7 +189,7 @@ func (n *namespaceComparison) findMisspelledClass(classes []string) (f Finding, 
 	}
 	f = n.newStop(named, result)
 	f.fail(result)
-	f.Correction = n.correctNamespace(n.name, missing)
+	f.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "correct the name " + missing + " in its allowed classes, or create that class in the same change"}}
 	return f, true
 }
 

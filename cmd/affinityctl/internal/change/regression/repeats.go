@@ -6,7 +6,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/checks"
 )
@@ -24,15 +23,6 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 		losses = slices.DeleteFunc(losses, func(f Finding) bool {
 			return f.Object == r.Object && (f.isDoubt && explainsDoubt || f.failOn != "" && explainsFailure)
 		})
-	}
-
-	// If a reserved node's taint is replaced, restoring it is not enough: the new taint would still stop the class.
-	for i, r := range reservations {
-		for _, f := range losses {
-			if f.Object == r.Object && r.Correction.Has(correction.KeepTaint) && f.Correction.Has(correction.SkipTaint) {
-				reservations[i].Correction.Merge(f.Correction)
-			}
-		}
 	}
 
 	// A namespace that fails for a deleted class says more than the warning about that class.
@@ -53,7 +43,7 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 		switch {
 		case at < 0:
 			others = append(others, problem)
-		case problem.isAboutClass(), losses[at].Correction.Has(correction.KeepClass): // the loss says it all
+		case problem.isAboutClass(), losses[at].failOn != "" && c.deletes(losses[at].Class): // the loss says it all
 		case losses[at].failOn == "":
 			losses[at] = problem
 		default: // status names the setting that is wrong
@@ -61,6 +51,10 @@ func (c comparison) mergeFindings(reservations, losses, problems []Finding) []Fi
 		}
 	}
 	return slices.Concat(reservations, losses, others)
+}
+
+func (c comparison) deletes(class string) bool {
+	return c.before.pools[class].class != nil && c.after.pools[class].class == nil
 }
 
 // concerns reports whether a finding about a class or a namespace applies to the new Pods of a workload.

@@ -101,7 +101,7 @@ func compareReservation(was, is pool) (found []Finding) {
 
 	const reason, unprotected = checks.ReasonNodesUntainted, ", but none of its taints keeps other Pods away"
 	addTaint := func(nodes []string) string {
-		return fmt.Sprintf("first give %s the taint %s; check that step with affinityctl impact -f FILE", nameNodes(nodes), is.describeTaints())
+		return fmt.Sprintf("give %s the taint %s in the same change, and name the class on the workloads that must stay there", nameNodes(nodes), is.describeTaints())
 	}
 	if opened != nil {
 		f := is.finding(checks.Problem, reason, "still reserves "+nameNodes(opened)+unprotected,
@@ -110,14 +110,12 @@ func compareReservation(was, is pool) (found []Finding) {
 			f.Correction.AddFor(correction.KeepTaint, was.describeTaints(), opened...)
 		} else {
 			// To undo only a part of a renamed taint would open other nodes, or leave the class without its toleration.
-			f.Correction.Add(correction.KeepClassAndNodes, f.Class)
 			f.Fixes[0].Text = fmt.Sprintf("give %s the taint %s in the same change", nameNodes(opened), is.describeTaints())
 		}
 		found = append(found, f)
 	}
 	if joined != nil {
 		f := is.finding(checks.Problem, reason, "would reserve "+nameNodes(joined)+unprotected, fix.TaintNodes, addTaint(joined))
-		f.Correction.AddFor(correction.SkipReservation, f.Class, joined...)
 		found = append(found, f)
 	}
 	if weakened != nil {
@@ -142,7 +140,6 @@ func compareEmptyReservation(was, is pool) []Finding {
 	if onlyGainsTolerations && !old.HasAny(is.taints...) {
 		f.Severity = diagnose.Problem
 	}
-	f.Correction.Add(correction.KeepClassSpec, f.Class)
 	return []Finding{f}
 }
 

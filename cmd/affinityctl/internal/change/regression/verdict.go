@@ -71,9 +71,8 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 			}
 			it := Item{failOn, w.Object, "workload", conclusion.CountPhrase(c), mayBeIntended}
 
-			// If an unknown result has a correction, the change is known to take something away, such as a platform,
-			// and the user may know that this is harmless.
-			if c.Result == diagnose.ResultUnknown && w.Worst.Correction.IsEmpty() {
+			// If the change is known to take something away, such as a platform, the user may know that this is harmless.
+			if c.Result == diagnose.ResultUnknown && w.Worst.Correction.IsEmpty() && !w.Worst.LeavesPlatform {
 				it.intent = isNotKnown
 			}
 			items = append(items, it)

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file decides whether a node can be drained. That depends on where the evicted Pods fit, which gives the causes.
@@ -83,9 +85,7 @@ func placeCauses(sim *surge.Report, predictor *disruption.Predictor, place *surg
 	}
 
 	if place.Preview.Doubtful() && !place.Nowhere() {
-		cause := disruption.PodCause(output.Uncertain, disruption.ReasonMayNotFit, name, strings.Join(place.Preview.Unknown(), "; "))
-		cause.Kind = place.Preview.Object.Kind
-		causes = append(causes, cause)
+		causes = append(causes, disruption.MayNotFitCause(place.Preview.Object.Kind, name, strings.Join(place.Preview.Unknown(), "; ")))
 	}
 	return causes
 }
@@ -97,9 +97,7 @@ func contentionCauses(sim *surge.Report, drained *placement.Overlay) (causes []o
 	for i := range places {
 		place, others := &places[i], slices.Delete(slices.Clone(requests), i, i+1)
 		if !drained.Assured(place.Request, others) {
-			cause := disruption.PodCause(output.Uncertain, disruption.ReasonMayNotFit, place.Pod.String(), "whether it fits depends on where the other evicted Pods go")
-			cause.Kind = place.Preview.Object.Kind
-			causes = append(causes, cause)
+			causes = append(causes, disruption.MayNotFitCause(place.Preview.Object.Kind, place.Pod.String(), "whether it fits depends on where the other evicted Pods go"))
 		}
 	}
 	return causes
@@ -124,7 +122,7 @@ func findRefusingHosts(sim *surge.Report, place *surge.Place) (hosts []string, r
 
 func isMachine(place *surge.Place) bool { return place.Request.Pod == nil }
 
-// unplacedCause describes a Pod or Machine that found no node, and reports whether a new one would help.
+// unplacedCause describes a Pod or Machine that found no node, with the kind of new node that would help.
 func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string) output.Cause {
 	cause := disruption.NoPlaceCause(place.Pod.String(), place.Preview, place.Possible)
 	if fitsWithTheOthers := len(sim.Size().Absorb) > 0 && len(refusingHosts) == 0; fitsWithTheOthers && !place.Nowhere() && !isMachine(place) {
@@ -149,16 +147,17 @@ func unplacedCause(sim *surge.Report, place *surge.Place, refusingHosts []string
 
 	switch {
 	case reason == nil:
-		cause.Details = []string{"A new node of the same type would help."}
+		cause.Fixes = disruption.AddNodeFix("of the same type")
 		if len(refusingHosts) > 0 {
 			cause.Option = wholeNodeOption(sim, place.Pod.String())
 		}
 	case otherType >= 0:
-		cause.Details = []string{fmt.Sprintf("A new node of type %s would help.", sim.Types[otherType].Type)}
+		cause.Fixes = disruption.AddNodeFix("of type " + sim.Types[otherType].Type)
 	case slices.ContainsFunc(cause.Obstacles, func(o output.Obstacle) bool { return o.Stage == reason.Stage }):
 		cause.Details = []string{"A new node would not help either."}
 	default:
 		cause.Details = []string{"A new node would not help either: " + reason.Summary()}
+		cause.Fixes = []fix.Fix{advise.FixForStage(reason.Stage)}
 	}
 
 	if len(refusingHosts) > 0 {

@@ -39,6 +39,9 @@ func (r Report) Text(width int) string {
 	}
 
 	end := output.Notes(slices.Concat(r.Notes, r.Caveats), width)
+	for _, f := range r.NoteFixes {
+		end += output.Fix([]fix.Fix{f}, "", width)
+	}
 	if r.Namespace != "" {
 		end += output.Wrap("Only namespace "+r.Namespace+" is reported.", width, 2)
 	}

@@ -66,7 +66,7 @@ func (s *summarizer) preemptionCauses() []output.Cause {
 	causes := disruption.PreemptionCauses(previews)
 	if s.rolling != nil && len(s.rolling.Stops) == 0 && s.rolling.plan.Cost.Preempts == 0 {
 		for i := range causes {
-			causes[i].Option = rollingOption
+			causes[i].Option, causes[i].Fixes = rollingOption, nil
 		}
 	}
 	return causes
@@ -79,7 +79,7 @@ func doubtCauses(steps []Step) (causes []output.Cause) {
 	add := func(kind string, moves []Move) {
 		for _, move := range moves {
 			if move.Verdict != disruption.VerdictPlaced && len(move.Preempts) == 0 {
-				causes = append(causes, output.Cause{Severity: output.Uncertain, Reason: disruption.ReasonMayNotFit, Kind: kind, Names: []string{move.Name}, Problem: move.doubt})
+				causes = append(causes, disruption.MayNotFitCause(kind, move.Name, move.doubt))
 			}
 		}
 	}
@@ -117,9 +117,10 @@ func (s *summarizer) explain(stop Stop) output.Cause {
 		insert(0, "the taint "+taint.ToString()+" is not tolerated, and stays after the maintenance")
 		cause.Obstacles = append(cause.Obstacles[:1], slices.DeleteFunc(cause.Obstacles[1:], func(o output.Obstacle) bool { return o.Stage == placement.StageTaints })...)
 		cause.Option = output.Note{Text: "tolerate the taint; only if your maintenance removes it, name it", Flag: "--maintenance-taint", Value: taint.Key}
+		cause.Fixes = nil
 	case s.rollingHelps(stop):
 		insert(0, cordoned)
-		cause.Option = rollingOption
+		cause.Option, cause.Fixes = rollingOption, nil
 	case slices.ContainsFunc(closed, func(node *corev1.Node) bool { return !s.couldStayOpen(node, stop.place) }):
 		insert(afterSelected, cordoned)
 	case len(closed) > 0:
