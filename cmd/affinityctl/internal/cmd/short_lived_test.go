@@ -119,8 +119,8 @@ func TestWhy_NamesSchedulingGates(t *testing.T) {
 		world := batchPool("", setWithPod("", spec, "", spec))
 		for _, object := range []string{"pod/app-0", "statefulset/app"} {
 			_, out, errs := clitest.Invoke(t, world, "why", object, "-n", "shop", "--snapshot", "-")
-			if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
-				t.Errorf("%s: want %q:\n%s%s", object, want, out, errs)
+			if text := strings.Join(strings.Fields(out), " "); !strings.Contains(text, want) || !strings.Contains(text, "remove the gate") {
+				t.Errorf("%s: want %q and the fix:\n%s%s", object, want, out, errs)
 			}
 		}
 	}

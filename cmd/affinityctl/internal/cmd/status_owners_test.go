@@ -125,3 +125,16 @@ func TestStatus_PredictsPodsOfOwnersThatBecomeReadable(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestWhy_ReportsRejectedClassInFiles(t *testing.T) {
+	t.Parallel()
+	cluster := ownersCluster(t, settings.DefaultKinds().UncheckedKinds)
+	for class, isRejected := range map[string]bool{"pool": true, "": false} {
+		manifests := "---\n" + resourceWithClass(prometheus, "ServiceMonitor", "web", class, "") + "\n---\n" +
+			clitest.Object("apps/v1", "Deployment", "web", "", "spec: {template: {spec: {containers: [{name: a}]}}}")
+		code, out, errs := clitest.Invoke(t, manifests, "why", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if (code != 0) != isRejected || strings.Contains(out, "extraOwnerKinds") != isRejected {
+			t.Errorf("class %q: exit status %d, want a rejection: %t\n%s%s", class, code, isRejected, out, errs)
+		}
+	}
+}

@@ -52,7 +52,7 @@ func forbiddenResource(in *source.Inventory, kind schema.GroupKind) (_ schema.Gr
 func permitKind(resource schema.GroupResource) fix.Fix {
 	f := fix.AddOwnerKinds(resource)
 	if settings.DefaultKinds().ReadableKinds.Has(resource) {
-		f.Text += ", or upgrade to the default ownerKinds of this version, which --reuse-values does not do"
+		f.Text += ", or upgrade without --reuse-values to get the default ownerKinds, which has this kind"
 	} else {
 		f.Text += ", " + fix.WithOtherOwnerKinds
 	}
@@ -202,16 +202,19 @@ func isRejectedAgain(st *state.State, object client.Object) bool {
 }
 
 func rejectedObjectFinding(kind schema.GroupVersionKind, resource schema.GroupResource, object client.Object) Finding {
-	const problem = "it names a class, and the server may not read its kind, so this version rejects a write that creates it again or changes its class"
-	result, advice := Problem, advise.Advice{Problem: problem, Fixes: []fix.Fix{permitKind(resource)}}
-	if settings.DefaultKinds().ReadableKinds.Has(resource) { // an ordinary upgrade ends that
-		result = Warning
-	} else {
-		advice.Fixes[0].Text += "; or, " + fix.RemoveUnreadableClass
+	const (
+		cause     = "it names a class, and the server may not read its kind"
+		rejection = "this version rejects a write that creates it again or changes its class"
+	)
+	permission := permitKind(resource)
+	result, problem := Warning, cause+"; unless it gets that permission, "+rejection
+	if isPermittedByDefault := settings.DefaultKinds().ReadableKinds.Has(resource); !isPermittedByDefault {
+		result, problem = Problem, cause+", so "+rejection
+		permission.Text += "; or, " + fix.RemoveUnreadableClass
 	}
 
 	named := inventory.Object{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind, Namespace: object.GetNamespace(), Name: object.GetName()}
-	f := advisedFinding(result, string(check.KindUnreadable), conclusion.Name(named)+": ", advice)
+	f := advisedFinding(result, string(check.KindUnreadable), conclusion.Name(named)+": ", advise.Advice{Problem: problem, Fixes: []fix.Fix{permission}})
 	f.Object = &named
 	return f
 }

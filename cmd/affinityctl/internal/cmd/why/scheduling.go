@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -33,7 +34,11 @@ func (e *explainer) describeScheduling(object []byte) (summary, next string) {
 	}
 
 	if gates := pod.Spec.SchedulingGates; len(gates) > 0 {
-		return "blocked by " + describeGates(gates), ""
+		text := "blocked by " + describeGates(gates)
+		if affinityclass.HasStrayRestoreGate(pod.Labels, gates) {
+			text += "; Velero has not restored the Pod, so remove the gate " + affinityclass.RestoreGate + " yourself"
+		}
+		return text, ""
 	}
 	if unread := e.inventory.State().Unread("", state.Node); unread != nil && apierrors.IsForbidden(unread) {
 		return "no preview is available, because you may not list nodes", ""
