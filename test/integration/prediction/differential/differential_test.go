@@ -95,11 +95,15 @@ func (c *cluster) compare(generate func(*namespace, int) change) {
 			check := func(command string, p prediction, required, forbidden bool) {
 				counts[allAnswers]++
 				alarm, raised := p.alarms[w.key()]
+				hadPods := before[w].scheduled > 0 && command != afterRestart // the restart deletes them
 				fault := ""
 				switch {
-				case w.now.noNodes && (alarm.kind == denied || !raised && p.emptyClass[w.key()]):
-					// There is no Pod to deny, and an empty class is only a warning while no Pod is at risk.
+				case w.now.noNodes && alarm.kind == denied: // there is no Pod to deny
 					c.excuse(daemonSetWithoutNodes, command+" for "+w.key())
+					return
+				case w.now.noNodes && required && !raised && p.emptyClass[w.key()] && !hadPods:
+					// An empty class is only a warning while no Pod is at risk.
+					c.excuse(daemonSetWithoutPods, command+" for "+w.key())
 					return
 				case required && !raised:
 					fault = `false "safe"`

@@ -29,11 +29,12 @@ const (
 	secondRestartLacksRoom excuse = "excused: the second restart of a neighbour found no room on the same nodes"
 	deletedBeforeChange    excuse = "excused: the workload was deleted, because it failed before the change"
 	changedByCommand       excuse = "excused: the workload was not compared, because a printed command changed its scenario"
-	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied or as a warning"
+	daemonSetWithoutNodes  excuse = "excused: a DaemonSet without nodes is reported as denied"
+	daemonSetWithoutPods   excuse = "excused: a DaemonSet that had no Pods is only a warning, because its class is empty"
 	deniedBeforeRepair     excuse = "excused: the Pods of a DaemonSet were denied as reported, and the server then repaired its template"
 	needsAnotherClass      excuse = "excused: the reported workload runs only in another class"
 	pendingUntilRestart    excuse = "excused: the reported Pod is Pending until a restart gives it a toleration"
-	repackedClass          excuse = "excused: the workload kept its nodes, but the test's own restart of it found no room"
+	repackedClass          excuse = "excused: the change left the workload and its nodes alone, but the test's own restart of it found no room"
 	plainPodOverQuota      excuse = "excused: a quota rejected the plain Pod that would confirm a finding"
 )
 
@@ -57,6 +58,7 @@ var excuseLimits = map[excuse]struct {
 	deletedBeforeChange:    {20, createdWorkloads},
 	changedByCommand:       {10, createdWorkloads},
 	daemonSetWithoutNodes:  {2, allAnswers},
+	daemonSetWithoutPods:   {2, allAnswers},
 	deniedBeforeRepair:     {2, allAnswers},
 	needsAnotherClass:      {2, allAnswers},
 	pendingUntilRestart:    {1, allAnswers},
@@ -140,17 +142,36 @@ func isShortage(failure string, pod *corev1.Pod, nodes []corev1.Node) bool {
 	return namesShortage && slices.ContainsFunc(nodes, fitsIfEmpty)
 }
 
-// markRepacked finds the workloads that lack CPU on exactly the nodes that they could use before. The change
+// markRepacked finds the workloads that lack CPU although the change has left them and their nodes alone. The change
 // gives no reason to restart them, so no command simulates that. The test restarts them all the same, and another Pod
-// can then take the room that they free.
-func (c *cluster) markRepacked(s *scenario, usableBefore nodesByWorkload) {
+// can then take the room that they free. moving holds the workloads that the change moves.
+func (c *cluster) markRepacked(s *scenario, moving []*restarted, usableBefore nodesByWorkload) {
 	c.t.Helper()
+	changed := sets.New[objectName]()
+	for _, w := range moving {
+		changed.Insert(objectName{w.object.GetNamespace(), w.object.GetName()})
+	}
+	for _, object := range s.change {
+		if isWorkload(object) { // it may only get more replicas
+			changed.Insert(objectName{object.GetNamespace(), object.GetName()})
+		}
+	}
+
+	var pods corev1.PodList
+	objects.Must(c.t, c.api.List(c.t.Context(), &pods))
 	usableNow := c.usableNodes(func(pod *corev1.Pod) bool { return pod.Status.Phase == corev1.PodPending })
 	for _, w := range s.workloads {
 		name := objectName{w.object.GetNamespace(), w.object.GetName()}
-		keepsNodes := len(usableNow[name]) > 0 && usableNow[name].Equal(usableBefore[name])
-		w.wasRepacked = keepsNodes && strings.Contains(w.broken, "Insufficient cpu")
+		w.wasRepacked = strings.Contains(w.broken, "Insufficient cpu") && isLeftAlone(name, usableBefore[name], usableNow[name], changed, pods.Items)
 	}
+}
+
+// isLeftAlone reports whether a workload keeps its nodes, is not among the changed workloads, and shares none of those
+// nodes with a Pod of a changed workload. A move harms a neighbour through such a Pod.
+func isLeftAlone(name objectName, usableBefore, usableNow sets.Set[string], changed sets.Set[objectName], pods []corev1.Pod) bool {
+	keepsNodes := len(usableNow) > 0 && usableNow.Equal(usableBefore)
+	takesRoom := func(pod corev1.Pod) bool { return changed.Has(workloadOf(&pod)) && usableNow.Has(pod.Spec.NodeName) }
+	return keepsNodes && !changed.Has(name) && !slices.ContainsFunc(pods, takesRoom)
 }
 
 // awaitsRestart reports whether status was right to report a workload that runs after its restart: a taint kept its

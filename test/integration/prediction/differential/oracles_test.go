@@ -66,6 +66,31 @@ func TestOracle_IsShortage(t *testing.T) {
 	}
 }
 
+func TestOracle_IsLeftAlone(t *testing.T) {
+	web, own := objectName{"shop", "web"}, sets.New("a0", "a1")
+	podOn := func(node string) corev1.Pod {
+		return corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: corev1.PodSpec{NodeName: node}}
+	}
+	db := workloadOf(new(podOn("")))
+
+	for name, test := range map[string]struct {
+		usable  sets.Set[string]
+		changed sets.Set[objectName]
+		pod     corev1.Pod
+		want    bool
+	}{
+		"its neighbour is unchanged":        {own, nil, podOn("a0"), true},
+		"a workload moved to other nodes":   {own, sets.New(db), podOn("b0"), true},
+		"a workload moved to its nodes":     {own, sets.New(db), podOn("a0"), false},
+		"it keeps its nodes, but is edited": {own, sets.New(web), podOn("b0"), false},
+		"it loses a node":                   {sets.New("a0"), nil, podOn("b0"), false},
+	} {
+		if got := isLeftAlone(web, own, test.usable, test.changed, []corev1.Pod{test.pod}); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
 func TestOracle_AwaitsRestart(t *testing.T) {
 	keptOff := outcome{kind: pending, detail: "2 node(s) had untolerated taint(s)"}
 	tolerant := outcome{kind: runs, tolerated: sets.New("gpu")}

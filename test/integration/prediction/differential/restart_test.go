@@ -217,7 +217,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 			}
 			continue
 		}
-		c.markRepacked(s, usableBefore)
+		c.markRepacked(s, moving, usableBefore)
 		c.checkAnswers(s, slices.Collect(maps.Values(preemptors)))
 		if s.answers["impact"] != nil {
 			c.scoreGate(s, s.stoppedByChange(evicted.Union(barePods.Difference(c.barePods()))))
