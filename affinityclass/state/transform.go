@@ -64,6 +64,7 @@ func stripNode(options Options, object client.Object) {
 		status.Images = node.Status.Images
 		status.Features = node.Status.Features
 		status.RuntimeHandlers = node.Status.RuntimeHandlers
+		status.NodeInfo.KubeletVersion = node.Status.NodeInfo.KubeletVersion
 	}
 	if node.Labels[NodePool.Group+"/nodepool"] != "" { // only the limits of a NodePool count capacity
 		status.Capacity = node.Status.Capacity

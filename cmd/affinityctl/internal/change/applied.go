@@ -18,7 +18,7 @@ func (c *Change) checkApplication(d *manifest.Document) error {
 	var err error
 	switch {
 	case c.options.Delete:
-		err = fmt.Errorf("deleting %s affects only its own Pods; only the deletion of classes, exemptions, Tenants, Namespaces and Nodes is simulated", object)
+		err = fmt.Errorf("the deletion of %s is not simulated, only that of classes, exemptions, Tenants, Namespaces and Nodes; affinityctl depends lists the Pods that need its Pods", object)
 	case fileHasNoNamespace && namespace == "": // kubectl would use the namespace of its current context
 		err = fmt.Errorf("%s %s has no namespace; set metadata.namespace, or select a namespace", object.Kind, object.Name)
 	case namespace != "" && object.Namespace != namespace:

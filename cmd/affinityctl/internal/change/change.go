@@ -34,7 +34,7 @@ type Change struct {
 	policies     []manifest.Document // classes, exemptions, Namespaces, Nodes, and Tenants or their releases
 	applications []manifest.Document // HelmReleases, Cozystack applications, workloads and the resources of operators
 	others       []manifest.Document // see addOthers
-	autoscalers  []*Autoscaler       // they are among the others too
+	autoscalers  Autoscalers         // those of the change are among the others too
 
 	listWorkloads source.WorkloadLister // set by addChange
 }
@@ -87,11 +87,12 @@ func (c *Change) PolicyKinds() []schema.GroupKind {
 
 // addAutoscaler adds a document to c.autoscalers, if it is one and is applied.
 func (c *Change) addAutoscaler(d *manifest.Document) error {
-	autoscaler, err := ReadAutoscaler(d)
-	if autoscaler == nil || c.options.Delete {
+	if c.options.Delete {
+		return nil
+	}
+	if isAutoscaler, err := c.autoscalers.Add(d); !isAutoscaler {
 		return err
 	}
-	c.autoscalers = append(c.autoscalers, autoscaler)
 	return c.checkApplication(d) // its target must be in a namespace that is read
 }
 
@@ -101,8 +102,8 @@ func namesOf(documents []manifest.Document) sets.Set[string] {
 	names := sets.New[string]()
 	for i := range documents {
 		names.Insert(documents[i].Object.Name)
-		if autoscaler, _ := ReadAutoscaler(&documents[i]); autoscaler != nil { // New reports the error
-			names.Insert(autoscaler.target.Name)
+		if a, _ := readAutoscaler(&documents[i]); a != nil { // New reports the error
+			names.Insert(a.target.Name)
 		}
 	}
 	return names

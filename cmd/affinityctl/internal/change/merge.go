@@ -41,6 +41,7 @@ type merged struct {
 // must pass the policies of the returned result to that scan.
 func (c *Change) addChange(ctx context.Context, in *source.Inventory) (*merged, error) {
 	c.listWorkloads = in.ListWorkloads()
+	c.autoscalers.Stored = in.Evaluator.Objects()
 	if c.options.Delete {
 		c.noteDeletedPods(ctx, in)
 	} else {
@@ -85,7 +86,10 @@ func (c *Change) addChange(ctx context.Context, in *source.Inventory) (*merged, 
 		noteOperatorFields(in, stored[i], applied)
 	}
 
-	// Add the other variants as alternatives.
+	// Add the other possible results as alternatives.
+	if err := c.addRestoredReplicas(ctx, in, likely, stored); err != nil {
+		return nil, err
+	}
 	variants := 1
 	for _, unclear := range likely.unclear {
 		variants = max(variants, unclear.Variants)
@@ -140,7 +144,7 @@ func (c *Change) merge(ctx context.Context, s *state.State, stored []*manifest.D
 			return nil, d.WrapError(err)
 		}
 
-		c.scaleUp(applied)
+		c.scaleUp(ctx, applied)
 		applications = append(applications, applied)
 	}
 	return &merged{policies: policies, applications: applications, unclear: merger.Unclear, rejected: rejected, warnings: warnings}, nil

@@ -46,7 +46,7 @@ func (c *Change) addOthers(ctx context.Context, in *source.Inventory, m *merged)
 			modelled = append(modelled, scan.Change{Kind: d.Object.GroupKind, Object: object})
 		case effect == unknownEffect:
 			in.Note(name + " can affect placement, but " + whyUnknown(in, d.Object.GroupKind))
-		case !slices.ContainsFunc(c.autoscalers, func(a *Autoscaler) bool { return a.object == d.Object }):
+		case !slices.ContainsFunc(c.autoscalers.applied, func(a *autoscaler) bool { return a.object == d.Object }):
 			skipped = append(skipped, name)
 		}
 	}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -29,14 +31,16 @@ type AdmissionChecker struct {
 	ListPods source.WorkloadLister
 	// Applied has the objects of the change, which may create ServiceAccounts.
 	Applied []manifest.Document
+	// Version returns the version of Kubernetes. It is called for each Pod Security check, so it should cache its result.
+	Version func() (*version.Version, error)
 }
 
 // AdmissionResult says why the API server would create no Pod. It is zero if the Pods are known to be admitted.
 type AdmissionResult struct {
 	Rejection advise.Advice
-	// UnreadAccount is a newly named ServiceAccount that may not exist, and Err says why it was not read.
-	UnreadAccount string
-	Err           error
+	// Unread names the missing input if the result is unknown, and Err explains that.
+	Unread string
+	Err    error
 }
 
 // Check evaluates a Pod or a built-in workload in a namespace that has the given labels. stored is the current version
@@ -47,26 +51,24 @@ func (c *AdmissionChecker) Check(ctx context.Context, stored, applied *manifest.
 		return AdmissionResult{}
 	}
 
-	if rejection := c.checkSecurity(ctx, stored, template, securityLevelOf(namespaceLabels)); rejection.Problem != "" {
-		return AdmissionResult{Rejection: rejection}
-	}
-
+	security := c.checkSecurity(ctx, stored, applied, template, securityLevelOf(namespaceLabels))
 	account := accountOf(template)
-	if account == defaultAccount {
-		return AdmissionResult{}
+	if security.Rejection.Problem != "" || account == defaultAccount {
+		return security
 	}
 
 	exists, err := c.hasAccount(ctx, applied.Object.Namespace, account)
 	switch old := templateOf(stored); {
 	case err != nil && (old == nil || accountOf(old) != account):
-		return AdmissionResult{UnreadAccount: account, Err: err}
+		unread := "ServiceAccount " + account
+		return AdmissionResult{Unread: unread, Err: fmt.Errorf("cannot determine whether %s of %s exists: %w", unread, applied.Object, err)}
 	case err == nil && !exists:
 		return AdmissionResult{Rejection: advise.Advice{
 			Problem: "the API server rejects a Pod whose ServiceAccount " + account + " does not exist",
 			Fixes:   []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "correct serviceAccountName, or create ServiceAccount " + account}},
 		}}
 	}
-	return AdmissionResult{}
+	return security
 }
 
 // hasAccount reports whether a ServiceAccount exists after the change.
@@ -95,21 +97,8 @@ func accountOf(template *corev1.PodTemplateSpec) string {
 // templateOf returns the Pod template of a built-in workload, or the metadata and spec of a Pod. It returns nil for nil,
 // for another kind, and for an invalid object, which the scan and the preview report.
 func templateOf(d *manifest.Document) *corev1.PodTemplateSpec {
-	if d == nil {
-		return nil
-	}
-
-	text := d.JSON
-	if kind := d.Object.GroupKind; kind != state.Pod {
-		found, hasTemplate, _ := workload.Find(kind, d.JSON)
-		if !hasTemplate {
-			return nil
-		}
-		text = found.JSON
-	}
-
 	var pod corev1.Pod
-	if _, err := state.Decode(text, &pod); err != nil {
+	if _, err := state.Decode(podJSON(d), &pod); err != nil {
 		return nil
 	}
 	pod.Namespace = d.Object.Namespace
@@ -121,4 +110,20 @@ func templateOf(d *manifest.Document) *corev1.PodTemplateSpec {
 		}
 	}
 	return &corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}
+}
+
+// podJSON returns the JSON of a Pod, or of the Pod template of a built-in workload. It returns nil for nil, and for another kind.
+func podJSON(d *manifest.Document) []byte {
+	switch {
+	case d == nil:
+		return nil
+	case d.Object.GroupKind == state.Pod:
+		return d.JSON
+	}
+
+	found, hasTemplate, _ := workload.Find(d.Object.GroupKind, d.JSON)
+	if !hasTemplate {
+		return nil
+	}
+	return found.JSON
 }

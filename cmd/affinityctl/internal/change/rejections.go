@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/cozystack/affinityclass/affinityclass/controllerfields"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -34,6 +36,7 @@ type rejection struct {
 // the current version of each of m.applications. Call it before the State gets the change.
 func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *merged, stored []*manifest.Document) (found []rejection) {
 	checker := &AdmissionChecker{ListPods: c.listWorkloads, Accounts: in.Evaluator.Objects(), Applied: c.others}
+	checker.Version = sync.OnceValues(func() (*version.Version, error) { return source.KubernetesVersion(in.Cluster, in.State()) })
 	found = checkLevelChanges(ctx, in, c, m, checker)
 
 	for i, applied := range m.applications {
@@ -54,16 +57,22 @@ func findRejections(ctx context.Context, in *source.Inventory, c *Change, m *mer
 				in.Note(fmt.Sprintf("the Pod Security level of namespace %s was not read: %v", namespace, err))
 			}
 		} else {
-			result.Rejection = checker.checkLevelChange(ctx, stored[i], previous, level)
+			result = checker.checkLevelChange(ctx, stored[i], previous, level)
 		}
-
-		if result.Rejection.Problem != "" {
-			found = append(found, rejection{inventory.ObjectOf(applied), result.Rejection})
-		} else if result.Err != nil {
-			in.Note(fmt.Sprintf("cannot determine whether ServiceAccount %s of %s exists: %v", result.UnreadAccount, applied.Object, result.Err))
-		}
+		found = addResult(found, in, applied, result)
 	}
 	return found
+}
+
+// addResult appends the rejection of an object to found. For an unknown result, it makes the report incomplete.
+func addResult(found []rejection, in *source.Inventory, d *manifest.Document, result AdmissionResult) []rejection {
+	if result.Err != nil {
+		in.Note(result.Err.Error())
+	}
+	if result.Rejection.Problem == "" {
+		return found
+	}
+	return append(found, rejection{inventory.ObjectOf(d), result.Rejection})
 }
 
 // noteNewGates makes the report incomplete if a template gets a scheduling gate. The scan assumes that gates are removed,
@@ -89,10 +98,11 @@ func getsNewPods(stored, applied *manifest.Document) bool {
 
 	isResumed := before.Spec.Suspend && !after.Spec.Suspend || before.Spec.Paused && !after.Spec.Paused
 	grows := after.Replicas() > before.Replicas() || after.Parallelism() > before.Parallelism()
-	return isResumed || grows || hasNewTemplate(stored, applied)
+	return isResumed || grows || HasNewTemplate(stored, applied)
 }
 
-func hasNewTemplate(stored, applied *manifest.Document) bool {
+// HasNewTemplate reports whether a change gives a built-in workload another Pod template.
+func HasNewTemplate(stored, applied *manifest.Document) bool {
 	before, _, _ := workload.Find(stored.Object.GroupKind, stored.JSON) // the scan reports an invalid template
 	after, _, _ := workload.Find(applied.Object.GroupKind, applied.JSON)
 	return !podmodel.SameTemplate(after.JSON, before.JSON)
@@ -119,11 +129,8 @@ func checkLevelChanges(ctx context.Context, in *source.Inventory, c *Change, m *
 		}
 
 		err := c.visitPodSources(ctx, namespace, func(d *manifest.Document) {
-			if c.applies(d.Object) { // findRejections evaluates it
-				return
-			}
-			if advice := checker.checkLevelChange(ctx, d, previous, level); advice.Problem != "" {
-				found = append(found, rejection{inventory.ObjectOf(d), advice})
+			if !c.applies(d.Object) { // findRejections evaluates those
+				found = addResult(found, in, d, checker.checkLevelChange(ctx, d, previous, level))
 			}
 		})
 		if err != nil {

@@ -133,7 +133,7 @@ func TestImpact_InvalidApplication(t *testing.T) {
 	for _, tt := range []struct{ metadata, spec, flag, want string }{
 		{"", "{template: {}}", "-A", "has no namespace"},
 		{"namespace: other", "{template: {}}", "-n=shop", "is not in namespace shop"},
-		{"namespace: shop", "{template: {}}", "--delete", "affects only its own Pods"},
+		{"namespace: shop", "{template: {}}", "--delete", "is not simulated"},
 		{"namespace: shop", "{template: {spec: {nodeSelector: [a]}}}", "-A", "document 1, line 1"},
 	} {
 		change := "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, " + tt.metadata + "}, spec: " + tt.spec + "}"

@@ -2,11 +2,17 @@ package cmd_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/framework/harness/chains"
 )
 
 // This file checks that impact calls a change safe only if it has evaluated it, or knows it to be harmless.
@@ -84,6 +90,72 @@ func TestImpact_PodSecurity(t *testing.T) {
 	})
 }
 
+// These fields pass the level baseline only in some versions of Kubernetes.
+const (
+	sysctlOf137   = "securityContext: {sysctls: [{name: net.ipv4.tcp_notsent_lowat, value: '1'}]}"
+	probeUntil133 = "containers: [{name: a, livenessProbe: {tcpSocket: {host: example.com, port: 80}}}]"
+)
+
+// withKubelets gives the first nodes of a smallCluster the versions.
+func withKubelets(world string, versions ...string) string {
+	for _, version := range versions {
+		world = strings.Replace(world, "status: {allocatable:", "status: {nodeInfo: {kubeletVersion: "+version+"}, allocatable:", 1)
+	}
+	return world
+}
+
+func TestImpact_PodSecurityVersionOfSnapshot(t *testing.T) {
+	const newField = "hostCgroupNamespace: true"
+	baseline := smallCluster(enforcesBaseline)
+	pinned := func(version string) string {
+		return smallCluster(enforcesBaseline + ", pod-security.kubernetes.io/enforce-version: " + version)
+	}
+
+	runImpactCases(t, []impactCase{
+		{"a rule that was relaxed later", withKubelets(baseline, "v1.36.1"), newDeployment("shop", sysctlOf137), "denied", mentions("baseline:latest")},
+		{"a rule that was added later", withKubelets(baseline, "v1.33.4-eks-a1b2"), newDeployment("shop", probeUntil133), "", ""},
+		{"the first kubelet is the newest", withKubelets(baseline, "v1.37.0", "v1.36.1"), newDeployment("shop", sysctlOf137), "", ""},
+		{"the last kubelet is the newest", withKubelets(baseline, "v1.36.1", "v1.37.0"), newDeployment("shop", sysctlOf137), "", ""},
+		{"a label names a newer version", withKubelets(pinned("v1.37"), "v1.36.1"), newDeployment("shop", sysctlOf137), "denied", ""},
+		{"a new level", withKubelets(smallCluster("", runningDatabase(sysctlOf137)), "v1.36.1"), shopWithLabels(enforcesBaseline), "denied", ""},
+
+		{"no version", baseline, newDeployment("shop", sysctlOf137), "unknown", mentions("kubeletVersion")},
+		{"no version and a new level", smallCluster("", runningDatabase(probeUntil133)), shopWithLabels(enforcesBaseline), "unknown", mentions("kubeletVersion")},
+
+		{"a new field in a newer cluster", withKubelets(baseline, "v1.99.0"), newDeployment("shop", newField), "unknown", mentions("hostCgroupNamespace of Deployment")},
+		{"known fields in a newer cluster", withKubelets(baseline, "v1.99.0"), newDeployment("shop", sysctlOf137), "", ""},
+		{"a stored field in a newer cluster", withKubelets(smallCluster(enforcesBaseline, runningDatabase(newField)), "v1.99.0"), databaseSet("", 2, newField), "", ""},
+		{"a new field under older rules", withKubelets(pinned("v1.37"), "v1.99.0"), newDeployment("shop", newField), "", ""},
+		{"a new field without a level", withKubelets(smallCluster(""), "v1.99.0"), newDeployment("shop", newField), "", ""},
+	})
+}
+
+func TestPodSecurity_UsesVersionOfAPIServer(t *testing.T) {
+	t.Parallel()
+	for version, wantCode := range map[string]int{
+		`{"gitVersion": "v1.37.2"}`:                                                0,
+		`{"gitVersion": "v1.36.5-gke.10"}`:                                         1,
+		`{"gitVersion": "v1.37.2", "emulationMajor": "1", "emulationMinor": "36"}`: 1,
+	} {
+		cluster := clitest.ServeWithStorage(t, withKubelets(smallCluster(enforcesBaseline), "v1.35.0"))
+		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/version" {
+				fmt.Fprint(w, version)
+				return
+			}
+			cluster.ServeHTTP(w, r)
+		}))
+		t.Cleanup(front.Close)
+
+		for _, command := range []string{"impact", "preview", "why"} {
+			code, out, errs := clitest.Invoke(t, newDeployment("shop", sysctlOf137), command, "-f", "-", "--kubeconfig", (&apiserver.Server{Server: front}).Kubeconfig(t, "shop"))
+			if code != wantCode || strings.Contains(out, "tcp_notsent_lowat") != (wantCode == 1) {
+				t.Errorf("%s on %s: exit status %d, want %d:\n%s%s", command, version, code, wantCode, out, errs)
+			}
+		}
+	}
+}
+
 func TestImpact_ServiceAccounts(t *testing.T) {
 	const named = "serviceAccountName: db"
 	runImpactCases(t, []impactCase{
@@ -144,6 +216,81 @@ func TestImpact_AutoscalerMinimum(t *testing.T) {
 		{"a vertical autoscaler", world, vertical("Recreate"), "unknown", ""},
 		{"a vertical autoscaler that only recommends", world, vertical("Off"), "", ""},
 	})
+}
+
+// requestsThreeCPUs lets one Pod of databaseSet fit in its class, but not two.
+const requestsThreeCPUs = "containers: [{name: a, resources: {requests: {cpu: 3}}}]"
+
+// twoReplicas returns databaseSet with two running Pods.
+func twoReplicas(metadata string) string {
+	return joinDocuments(databaseSet(metadata, 2, requestsOneCPU), databasePod(requestsOneCPU), strings.ReplaceAll(databasePod(requestsOneCPU), "db-0", "db-1"))
+}
+
+func TestImpact_StoredAutoscaler(t *testing.T) {
+	const (
+		scaled      = "managedFields: [{manager: kube-controller-manager, operation: Update, apiVersion: apps/v1, subresource: scale}]"
+		lastApplied = `annotations: {kubectl.kubernetes.io/last-applied-configuration: '{"spec": {"replicas": %d}}'}`
+	)
+	keepsTwo := autoscalerOf("StatefulSet", "db", 2)
+	withStatus := func(condition string) string {
+		return strings.Replace(autoscalerOf("StatefulSet", "db", 0), "spec: {", "status: {conditions: [{type: ScaledToZero, status: '"+condition+"'}]}, spec: {", 1)
+	}
+	ofKEDA := func(minimum int) string {
+		return strings.Replace(autoscalerOf("StatefulSet", "db", minimum), "metadata: {", "metadata: {"+clitest.OwnedBy("keda.sh/v1alpha1", "ScaledObject", "keda")+", ", 1)
+	}
+	keda := clitest.Object("keda.sh/v1alpha1", "ScaledObject", "keda", "", "spec: {scaleTargetRef: {kind: StatefulSet, name: db}, minReplicaCount: 1}")
+	running, stopped := twoReplicas(""), databaseSet("", 0, requestsOneCPU)
+	larger := databaseSet("", 1, requestsThreeCPUs)
+	tooLarge := "containers: [{name: a, resources: {requests: {cpu: 5}}}]"
+
+	runImpactCases(t, []impactCase{
+		{"it restores a replica", smallCluster("", running, keepsTwo), larger, "pending", ""},
+		{"it has another target", smallCluster("", twoReplicas(scaled), autoscalerOf("StatefulSet", "other", 2)), larger, "", ""},
+		{"the change lowers its minimum", smallCluster("", running, keepsTwo), joinDocuments(larger, autoscalerOf("StatefulSet", "db", 1)), "", ""},
+		{"its target is new", smallCluster("", autoscalerOf("Deployment", "web", 5)), newDeployment("shop", requestsOneCPU), "pending", ""},
+		{"its target is paused", smallCluster("", running, keepsTwo), databaseSet("", 0, requestsThreeCPUs), "", ""},
+
+		{"KEDA wakes its target", smallCluster("", running, ofKEDA(2)), databaseSet("", 0, requestsThreeCPUs), "pending", ""},
+		{"KEDA may allow zero", smallCluster("", databaseSet("", 0, tooLarge), ofKEDA(1)), databaseSet("labels: {a: b}", 0, tooLarge), "", ""},
+		{"the change lowers KEDA's minimum", smallCluster("", running, ofKEDA(2)), joinDocuments(larger, keda), "", ""},
+		{"it has scaled to zero", smallCluster("", stopped, withStatus("True")), autoscalerOf("StatefulSet", "db", 5), "pending", ""},
+		{"a person has scaled to zero", smallCluster("", stopped, withStatus("False")), autoscalerOf("StatefulSet", "db", 5), "", ""},
+
+		{"none in the snapshot", smallCluster("", twoReplicas(fmt.Sprintf(lastApplied, 2))), larger, "", ""},
+		{"none, but the replicas differ from the manifest", smallCluster("", twoReplicas(fmt.Sprintf(lastApplied, 1))), larger, "unknown", mentions("add horizontalpodautoscalers")},
+		{"none, but the workload was scaled", smallCluster("", twoReplicas(scaled)), larger, "unknown", mentions("add horizontalpodautoscalers")},
+	})
+}
+
+func TestStoredAutoscaler_InCluster(t *testing.T) {
+	t.Parallel()
+	larger := databaseSet("", 1, requestsThreeCPUs)
+	for _, tt := range []struct {
+		name, change string
+		isForbidden  bool
+		fails        bool
+	}{
+		{"the minimum lacks room", larger, false, true},
+		{"the unread minimum may lack room", larger, true, true},
+		{"only a scale-down", databaseSet("", 1, requestsOneCPU), true, false},
+		{"a scale to zero", databaseSet("", 0, requestsThreeCPUs), true, false},
+		{"no scale-down", databaseSet("", 2, requestsOneCPU+", subdomain: db"), true, false},
+	} {
+		cluster := clitest.ServeWithStorage(t, "")
+		cluster.Serve(chains.Kind{GroupVersionKind: autoscalingv2.SchemeGroupVersion.WithKind("HorizontalPodAutoscaler"), Resource: "horizontalpodautoscalers"})
+		clitest.AddAll(t, cluster, smallCluster("", twoReplicas(""), autoscalerOf("StatefulSet", "db", 2)))
+		if tt.isForbidden {
+			cluster.Forbid("horizontalpodautoscalers")
+		}
+
+		for _, command := range []string{"impact", "preview"} {
+			code, out, errs := clitest.Invoke(t, tt.change, command, "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+			isPreviewOfNothing := command == "preview" && tt.name == "a scale to zero" // it never passes
+			if (code != 0) != tt.fails && !isPreviewOfNothing || strings.Contains(out, "may restore") != (tt.fails && tt.isForbidden) {
+				t.Errorf("%s, %s: exit status %d, want a failure: %t:\n%s%s", tt.name, command, code, tt.fails, out, errs)
+			}
+		}
+	}
 }
 
 func TestImpact_OperatorResources(t *testing.T) {

@@ -3,9 +3,11 @@ package preview
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -22,23 +24,28 @@ import (
 // newAdmissionChecker returns the checker for s.documents.
 func (s *previewState) newAdmissionChecker(src *source.Source) *change.AdmissionChecker {
 	checker := &change.AdmissionChecker{}
+	checker.Version = sync.OnceValues(func() (*version.Version, error) { return source.KubernetesVersion(s.cluster, s.State) })
 	for _, d := range s.documents {
 		checker.Applied = append(checker.Applied, *d)
 	}
 
+	checker.Accounts, checker.ListPods = s.storedObjects(source.ServiceAccount), src.ListWorkloadsInFiles()
 	if s.cluster != nil {
-		checker.Accounts, checker.ListPods = s.cluster.Objects(), s.cluster.Objects().List
-		return checker
+		checker.ListPods = s.cluster.Objects().List
 	}
-
-	accounts := inventory.FileObjects{}
-	accounts[source.ServiceAccount] = s.model.Owners.Find(func(o *lineage.Object) bool { return o.GroupKind == source.ServiceAccount })
-	checker.Accounts, checker.ListPods = accounts, src.ListWorkloadsInFiles()
 	return checker
 }
 
-// checkAdmission records in the requests of a document that the API server would reject them. If it cannot read
-// their ServiceAccount, it records that too, and returns an error.
+// storedObjects returns the objects of the cluster, or those of one kind in the snapshot.
+func (s *previewState) storedObjects(kind schema.GroupKind) inventory.Objects {
+	if s.cluster != nil {
+		return s.cluster.Objects()
+	}
+	return inventory.FileObjects{kind: s.model.Owners.Find(func(o *lineage.Object) bool { return o.GroupKind == kind })}
+}
+
+// checkAdmission records in the requests of a document that the API server would reject them. If that is
+// unknown, it records that too, and returns an error.
 func (s *previewState) checkAdmission(ctx context.Context, checker *change.AdmissionChecker, d *manifest.Document, requests []*placement.Request) error {
 	var labels map[string]string
 	if namespace, exists := state.Object[*corev1.Namespace](s.State, state.Namespace, client.ObjectKey{Name: d.Object.Namespace}); exists {
@@ -54,11 +61,8 @@ func (s *previewState) checkAdmission(ctx context.Context, checker *change.Admis
 		admission := &request.Admission
 		admission.Rejected = cmp.Or(admission.Rejected, result.Rejection.Problem)
 		if result.Err != nil {
-			admission.Unread = append(admission.Unread, "ServiceAccount "+result.UnreadAccount)
+			admission.Unread = append(admission.Unread, result.Unread)
 		}
 	}
-	if result.Err != nil {
-		return fmt.Errorf("cannot determine whether ServiceAccount %s exists: %w", result.UnreadAccount, result.Err)
-	}
-	return nil
+	return result.Err
 }

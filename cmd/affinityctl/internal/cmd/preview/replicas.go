@@ -2,6 +2,7 @@ package preview
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"strconv"
 
@@ -38,30 +39,35 @@ func maxPods(evaluations, nodes int, object []byte) int {
 	return max(1, limit/costPerPod)
 }
 
-// readAutoscalers returns the autoscalers among the documents.
-func readAutoscalers(documents []*manifest.Document) (all []*change.Autoscaler, err error) {
-	for _, d := range documents {
-		autoscaler, err := change.ReadAutoscaler(d)
-		if err != nil {
+// readAutoscalers returns the autoscalers that exist once s.documents are applied.
+func (s *previewState) readAutoscalers() (*change.Autoscalers, error) {
+	autoscalers := &change.Autoscalers{Stored: s.storedObjects(source.HorizontalAutoscaler)}
+	for _, d := range s.documents {
+		if _, err := autoscalers.Add(d); err != nil {
 			return nil, err
 		}
-		if autoscaler != nil {
-			all = append(all, autoscaler)
-		}
 	}
-	return all, nil
+	return autoscalers, nil
 }
 
-// scaledReplicas returns the minimum of the autoscaler that scales a workload up, or else stored, which is the result of
-// storedReplicas.
-func scaledReplicas(d *manifest.Document, stored *int, autoscalers []*change.Autoscaler) *int {
-	replicas := *cmp.Or(stored, replicasOf(d), new(1))
-	for _, a := range autoscalers {
-		if scaled := a.Scale(d.Object, replicas); scaled > replicas && hasReplicas(d.Object.GroupKind) {
-			return &scaled
-		}
+// scaledReplicas returns the replicas that a workload will have, or nil if those of its manifest apply.
+func (s *previewState) scaledReplicas(ctx context.Context, d *manifest.Document, autoscalers *change.Autoscalers) *int {
+	if !hasReplicas(d.Object.GroupKind) {
+		return nil
 	}
-	return stored
+
+	kept := s.storedReplicas(ctx, d)
+	replicas := *cmp.Or(kept, replicasOf(d), new(1))
+	if scaled := autoscalers.Scale(ctx, d.Object, replicas); scaled > replicas {
+		return &scaled
+	}
+
+	// Restored replicas are known to fit only if they keep their template.
+	stored, _ := s.findStoredVersion(ctx, d.Object) // without it, the workload is previewed as a new one
+	if err := autoscalers.CheckScaleDown(ctx, cmp.Or(stored...), replicas); err != nil && change.HasNewTemplate(stored[0], d) {
+		s.gapNotes, s.partial = append(s.gapNotes, err.Error()), true
+	}
+	return kept
 }
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec. exists reports

@@ -53,7 +53,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	s.workloadOf = map[*placement.Request]inventory.Object{}
 
 	checker := s.newAdmissionChecker(src)
-	autoscalers, err := readAutoscalers(documents)
+	autoscalers, err := s.readAutoscalers()
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		update, sample := s.update(ctx, d)
 		copies.Update = update
 		if o.Replicas == nil {
-			copies.Replicas = scaledReplicas(d, s.storedReplicas(ctx, d), autoscalers)
+			copies.Replicas = s.scaledReplicas(ctx, d, autoscalers)
 		}
 
 		isExistingPod := d.Object.UID != "" && s.existing.podUIDs.Has(d.Object.UID)

@@ -17,9 +17,6 @@ import (
 
 // This file checks what the chart needs, on a cluster where it is not installed.
 
-// minKubernetesVersion is the kubeVersion of the chart.
-const minKubernetesVersion = "1.32"
-
 func checkPrerequisites(ctx context.Context, cluster *source.Cluster) []Check {
 	clients, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {
@@ -47,9 +44,9 @@ func checkKubernetesVersion(clients kubernetes.Interface) Check {
 
 	switch {
 	case err != nil:
-		return failedCheck(name, Unknown, "Unread", "read its version: "+err.Error(), "check that it is "+minKubernetesVersion+" or later")
-	case found.LessThan(version.MustParseGeneric(minKubernetesVersion)):
-		return failedCheck(name, Problem, "KubernetesTooOld", info.GitVersion+" is too old", "upgrade to "+minKubernetesVersion+" or later")
+		return failedCheck(name, Unknown, "Unread", "read its version: "+err.Error(), "check that it is "+source.MinKubernetesVersion+" or later")
+	case found.LessThan(version.MustParseGeneric(source.MinKubernetesVersion)):
+		return failedCheck(name, Problem, "KubernetesTooOld", info.GitVersion+" is too old", "upgrade to "+source.MinKubernetesVersion+" or later")
 	}
 	return newCheck(name, OK, "%s", info.GitVersion)
 }
