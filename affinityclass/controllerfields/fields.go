@@ -20,14 +20,16 @@ type Fields struct {
 		Replicas, Parallelism, Completions *int
 		Suspend, Paused                    bool
 		ManagedBy                          string
+		Scheduling                         jsontext.Value
 		PodManagementPolicy                string
 		Strategy, UpdateStrategy           UpdateStrategy
 
 		Template    Template
 		JobTemplate struct {
 			Spec struct {
-				ManagedBy string
-				Template  Template
+				ManagedBy  string
+				Scheduling jsontext.Value
+				Template   Template
 			}
 		}
 		VolumeClaimTemplates jsontext.Value
@@ -112,6 +114,15 @@ func (f *Fields) Condition(conditionType, status string) *Condition {
 func (f *Fields) IsManagedElsewhere() bool {
 	manager := cmp.Or(f.Spec.ManagedBy, f.Spec.JobTemplate.Spec.ManagedBy, batchv1.JobControllerName)
 	return manager != batchv1.JobControllerName
+}
+
+// IsGang reports whether a Job, or the Jobs of a CronJob, have Pods that must be scheduled together.
+func (f *Fields) IsGang() bool {
+	return slices.ContainsFunc([]jsontext.Value{f.Spec.Scheduling, f.Spec.JobTemplate.Spec.Scheduling}, func(text jsontext.Value) bool {
+		var scheduling struct{ SchedulingPolicy struct{ Gang *struct{} } }
+		_ = Decode(text, &scheduling) // other kinds may have another type
+		return scheduling.SchedulingPolicy.Gang != nil
+	})
 }
 
 // NeverStarted reports whether a Job has been suspended since it was created.

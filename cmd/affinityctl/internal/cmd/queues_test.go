@@ -43,6 +43,41 @@ func TestImpact_RunningBuilds(t *testing.T) {
 	})
 }
 
+func TestImpact_JobsRunInWaves(t *testing.T) {
+	t.Parallel()
+	const (
+		safe, fails, unknown = "The change is safe", "The change fails the check", "Could not determine"
+		gang                 = "scheduling: {schedulingPolicy: {gang: {}}}, "
+	)
+	spec := func(fields, cpu, podFields string) string {
+		return fmt.Sprintf("spec: {%sparallelism: 6, completions: 30, template: {spec: {%srestartPolicy: Never, containers: [{name: a, resources: {requests: {cpu: %q}}}]}}}", fields, podFields, cpu)
+	}
+	job := func(spec string) string { return clitest.Object("batch/v1", "Job", "convert", "", spec) }
+	cronJob := func(spec string) string {
+		return clitest.Object("batch/v1", "CronJob", "convert", "", "spec: {schedule: '@daily', jobTemplate: {"+spec+"}}")
+	}
+	waves, urgentWaves := spec("", "1", ""), spec("", "1", "priorityClassName: urgent, ")
+	urgent := "{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: urgent}, value: 9}"
+	build, service := buildPod("one", "4", "old-a", ""), settledSet("db", "2", "", "old-a")
+
+	runPoolCases(t, []poolCase{
+		{"a Job", nil, job(waves), 0, safe},
+		{"a CronJob", nil, cronJob(waves), 0, safe},
+		{"a Job behind a build", []string{build}, job(waves), 0, safe},
+		{"a CronJob behind a build", []string{build}, cronJob(waves), 0, safe},
+		{"a Job beside a new service", nil, joinDocuments(job(waves), newDeployment("shop", requestsOneCPU)), 0, safe},
+		{"a Job with a priority", []string{urgent}, job(urgentWaves), 0, safe},
+		{"a Job with the basic policy", nil, job(spec("scheduling: {schedulingPolicy: {basic: {}}}, ", "1", "")), 0, safe},
+
+		{"a service holds the room", []string{service}, job(spec("", "3", "")), 1, fails},
+		{"a Job preempts a service", []string{urgent, service}, job(urgentWaves), 1, fails},
+		{"a Job preempts a low priority", []string{settledSet("db", "2", "priority: -5", "old-a")}, job(waves), 1, fails},
+		{"a gang that fits", nil, job(spec(gang, "500m", "")), 0, safe},
+		{"a gang that does not fit", nil, job(spec(gang, "1", "")), 1, fails},
+		{"a gang in a CronJob", nil, cronJob(spec(gang, "1", "")), 1, unknown},
+	})
+}
+
 func TestStatus_QueuedBuilds(t *testing.T) {
 	t.Parallel()
 	const waits, fails = "it is queued", "(PendingInClass)"

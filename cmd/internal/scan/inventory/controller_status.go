@@ -26,6 +26,8 @@ type ControllerStatus struct {
 	Finished bool // it is a Job that will create no more Pods
 	// ManagedElsewhere is true if another controller than Kubernetes' runs its Jobs. It then counts as Finished.
 	ManagedElsewhere bool
+	// IsGang is true if the Pods of its Jobs must be scheduled together, so that they cannot wait for each other.
+	IsGang bool
 	// Halted is true if a deleted Pod may be recreated from an older template, as when a rollout is paused or stuck.
 	Halted bool
 	Stuck  bool // its rollout has exceeded its deadline
@@ -97,6 +99,7 @@ func readControllerStatus(owner *lineage.Object, text []byte, controlled bool) (
 	}
 
 	// Each step fills in fields of s that the next one reads.
+	s.IsGang = fields.IsGang()
 	s.readProgress(fields)
 	if !s.Idle {
 		s.countPods(owner.Kind, fields, controlled)

@@ -26,7 +26,7 @@ func (r *run) checkAfterEvictions(results []placement.RestartResult) {
 	inputs := slices.Clone(r.inputs)
 	evicts := false
 	for i, p := range r.plans {
-		if r.planner.onlyTestsReplacement(p) || p.keepsRunning {
+		if r.planner.onlyTestsReplacement(p) || p.takesNoRoom {
 			// Leave its Pods on their nodes, but keep the entry, so that the indexes still match those of results.
 			inputs[i].Replicas = nil
 			continue

@@ -70,8 +70,8 @@ type plan struct {
 	leaders []*plan
 	// precedingMove is the move of the same workload that precedes this rollout, or nil.
 	precedingMove *plan
-	// keepsRunning is true if its Pod runs to completion, and is not replaced. See queues.go.
-	keepsRunning bool
+	// takesNoRoom is true if its Pods run to completion, and are only tested. See probeTasks.
+	takesNoRoom bool
 	// isQueued is true if its new Pods fit once other Pods have finished.
 	isQueued bool
 }
@@ -89,7 +89,7 @@ func (p *plan) startAfter(move *plan) {
 }
 
 // isProbe reports whether the plan only tests if its Pods would fit after the other restarts. It takes no capacity.
-func (p *plan) isProbe() bool { return p.trigger == Idle || p.trigger == Neighbour || p.keepsRunning }
+func (p *plan) isProbe() bool { return p.trigger == Idle || p.trigger == Neighbour || p.takesNoRoom }
 
 // replaceAtOnce changes the strategy so that all old Pods may be unavailable at the same time. Each new Pod
 // replaces its own old one (Paired).

@@ -2,11 +2,13 @@ package restart
 
 import (
 	"slices"
+	"sync"
 
 	"k8s.io/utils/ptr"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 )
 
 // This file handles Pods that run to completion, such as builds. They may wait for each other, so each needs room only
@@ -27,30 +29,63 @@ func (p *plan) isRunningTask() bool {
 	return p.workload.Kind == state.Pod && p.runsToCompletion() && slices.ContainsFunc(p.steps, step.oldPodRuns)
 }
 
+// isGang reports whether the Pods of a plan must be scheduled together.
+func (p *plan) isGang() bool { return p.workload.Template() != nil && p.workload.Status().IsGang }
+
 // mayQueue reports whether the new Pods of a plan can wait without interrupting a running Pod.
 func (p *plan) mayQueue() bool {
 	if p.isRunningTask() {
 		return true
 	}
-	return p.runsToCompletion() && !slices.ContainsFunc(p.steps, step.oldPodRuns)
+	return p.runsToCompletion() && !p.isGang() && !slices.ContainsFunc(p.steps, step.oldPodRuns)
 }
 
-// keepRunningTasks turns the plans of running tasks into probes, which neither free nor take capacity. A task is still
-// placed if another Pod has to follow it, or if it has a priority, with which it would preempt instead of waiting.
-func keepRunningTasks(plans []*plan) {
-	hasPriority := func(r step) bool { return ptr.Deref(r.newPod.Source.FullSpec.Priority, 0) > 0 }
-	for _, p := range plans {
-		p.keepsRunning = p.isRunningTask() && !slices.ContainsFunc(p.steps, hasPriority)
+// predictsFutureTasks reports whether the new Pods of a plan may queue, and none of them replaces a Pod that is Pending now.
+// That holds for the Pods that a Job or a CronJob has yet to create.
+func (p *plan) predictsFutureTasks() bool {
+	return p.isRunningTask() || p.mayQueue() && !slices.ContainsFunc(p.steps, step.hasOldPod)
+}
+
+// probeTasks turns the plans of future tasks into probes, which neither free nor take capacity. A task is still
+// placed if another Pod has to follow it, or if it has a priority with which it could preempt instead of waiting.
+func (r *run) probeTasks(plans []*plan) {
+	lowest := sync.OnceValue(r.lowestPriority)
+	for _, p := range filter(plans, (*plan).predictsFutureTasks) {
+		_ = r.Lookups.LoadPlacement() // it reads the PriorityClasses; unreadPodsOrQuotas reports the error
+		next := r.Admitted.NextPod(p.steps[0].newPod, admit.WithPolicy)
+		p.takesNoRoom = ptr.Deref(next.Spec.Priority, 0) <= lowest()
 	}
+
 	for _, p := range plans {
 		for _, leader := range p.leaders {
-			leader.keepsRunning = false
+			leader.takesNoRoom = false
+		}
+	}
+}
+
+// lowestPriority returns the lowest priority of a running Pod, or 0 if that is lower.
+func (r *run) lowestPriority() (lowest int32) {
+	for _, w := range r.Admitted.Workloads {
+		for _, it := range w.Pods() {
+			if it.IsScheduled() && it.FullSpec != nil {
+				lowest = min(lowest, ptr.Deref(it.FullSpec.Priority, 0))
+			}
+		}
+	}
+	return lowest
+}
+
+// markIdleGangs marks the gangs that start later as unknown, because the one Pod of an idle plan cannot stand for a gang.
+func (r *run) markIdleGangs(plans []*plan) {
+	for _, p := range plans {
+		if p.trigger == Idle && p.isGang() {
+			r.setDoubt("not modelled: the gang in spec.scheduling of a Job that has not started", p.items()...)
 		}
 	}
 }
 
 // checkQueues tries the Pods that may queue again, after all Pods that run to completion have finished. If a Pod fits
-// then, a running task gets that result, and any other plan is marked as queued. results has one entry for each of
+// then, a future task gets that result, and any other plan is marked as queued. results has one entry for each of
 // r.plans, and is edited in place.
 func (r *run) checkQueues(results []placement.RestartResult) {
 	var waiting []int
@@ -74,7 +109,7 @@ func (r *run) checkQueues(results []placement.RestartResult) {
 	for _, i := range waiting {
 		switch p := r.plans[i]; {
 		case later[i].Reasons != nil: // waiting does not help, so the first result stands
-		case p.isRunningTask():
+		case p.predictsFutureTasks():
 			results[i] = later[i]
 		default:
 			p.isQueued = true

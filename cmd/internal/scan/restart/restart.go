@@ -55,7 +55,8 @@ func Run(s Simulator) Predictions {
 	// The plans whose Pods stay on their nodes are simulated apart from the others: see checkOwnConstraints.
 	var unaffected, together []*plan
 	plans := r.planner.planAll()
-	keepRunningTasks(plans)
+	r.probeTasks(plans)
+	r.markIdleGangs(plans)
 	for _, p := range plans {
 		stays := r.planner.staysDespiteNodeChange(p) || r.planner.isNeverReplaced(p)
 		if stays && !p.isProbe() {
