@@ -92,3 +92,27 @@ note: only a governed namespace gets its default class; run affinityctl adopt NA
 		}
 	}
 }
+
+func TestTenants_DescribesPodsWithoutClass(t *testing.T) {
+	t.Parallel()
+	const (
+		reserved  = "nodeSelector: {pool: gpu}, exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [ml]}"
+		isDefault = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: general, annotations: {affinity.cozystack.io/is-default-class: "true"}}, spec: {nodeSelector: {pool: general}}}`
+		gpuNode   = "{apiVersion: v1, kind: Node, metadata: {name: g1, labels: {pool: gpu, model: a100}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}"
+	)
+	// Only its node shows that this class lies inside the reserved pool.
+	gpus := joinDocuments(clitest.Class("gpu", reserved), clitest.Class("a100", "nodeSelector: {model: a100}"), gpuNode)
+
+	for _, tt := range []struct{ spec, more, want string }{
+		{"", gpus, `.tenants[0].fence | endswith("may run on any node")`},
+		{"defaultAffinityClass: dc1", gpus, `(.tenants[0].fence | endswith("must run on nodes of dc1")) and .warnings == null`},
+		{"", isDefault, `.tenants[0].fence | contains("general, or only prefer them")`},
+		{"allowedAffinityClasses: [a100, dc1]", gpus, `.tenants[0] | .allowed == ["dc1"] and .fence == "every Pod must run on nodes of dc1"`},
+		{"allowedAffinityClasses: [a100]", gpus, `.tenants[0].fence | startswith("no class is allowed")`},
+		{"defaultAffinityClass: a100", gpus, `.warnings[0] | endswith("a100 in tenant-a")`},
+	} {
+		tenant := "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: a, namespace: tenant-root}, spec: {" + tt.spec + "}}"
+		world := clitest.TwoZones(clitest.Denying, "", tenant, annotatedNamespace("tenant-a", clitest.Injecting, ""), tt.more)
+		clitest.ExpectJSON(t, world, 0, tt.want, "tenants", "--snapshot", "-")
+	}
+}

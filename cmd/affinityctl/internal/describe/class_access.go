@@ -50,8 +50,17 @@ func (c ClosedClasses) Has(name string) bool {
 	return slices.Contains(c.Reserved, name) || slices.Contains(c.Broken, name)
 }
 
-// Closed returns the ClosedClasses of a namespace.
-func (a ClassAccess) Closed(n *Namespace) (closed ClosedClasses) {
+// Namespace is like NewNamespace, but the result has its Closed classes, and its Allowed lacks those that are reserved
+// for other namespaces.
+func (a ClassAccess) Namespace(name string) Namespace {
+	n := NewNamespace(a.state, name)
+	n.Closed = a.closed(&n)
+	n.Allowed = slices.DeleteFunc(slices.Clone(n.Allowed), func(class string) bool { return slices.Contains(n.Closed.Reserved, class) })
+	return n
+}
+
+// closed returns the ClosedClasses of a namespace.
+func (a ClassAccess) closed(n *Namespace) (closed ClosedClasses) {
 	policies := a.state.Policy()
 	candidates := policies.Names()
 	if n.Restricted {

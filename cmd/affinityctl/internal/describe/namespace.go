@@ -37,7 +37,7 @@ type Namespace struct {
 	TenantsUnread bool `json:"tenantsUnread,omitempty"`
 
 	// Closed lists the classes that the list of allowed classes, or the lack of one, admits but that the namespace cannot use. Only
-	// the reports of tenants and status have it, for the web UI.
+	// the reports of tenants and status have it; see ClassAccess.Namespace.
 	Closed ClosedClasses `json:"-"`
 
 	// IsSystem is true if the server excludes the namespace, or its name has the prefix that Kubernetes reserves.

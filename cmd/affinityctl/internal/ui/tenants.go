@@ -17,7 +17,7 @@ type tenantsView struct {
 }
 
 func queryTenants(*viewRequest) (query, error) {
-	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{ReadNodes: true})}, nil
+	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{})}, nil
 }
 
 func fillTenants(req *viewRequest, q query) (any, error) {

@@ -24,7 +24,7 @@ func New() *cobra.Command {
 		Short:   "Show Tenants and namespaces with their allowed and default AffinityClasses",
 		Long: `Show the mode, allowed classes, default class and injection of each tenant namespace, and
 where each setting comes from. Other namespaces are listed if they have such classes or
-injection.
+injection. An allowed class is left out if its nodes are reserved for other namespaces.
 
 The exit status is 1 if the snapshot lacks a kind that is needed.`,
 		Example: `  # Show the Tenant tree

@@ -22,7 +22,7 @@ type Tenant struct {
 	Name        string   `json:"name"`      // namespace/name of the object
 	Depth       int      `json:"depth"`     // number of ancestors
 	Restricted  bool     `json:"restricted"`
-	Allowed     []string `json:"allowed"`               // effective allowed classes; meaningful only if Restricted
+	Allowed     []string `json:"allowed"`               // effective allowed classes, except those reserved for others; meaningful only if Restricted
 	AllowedFrom []string `json:"allowedFrom"`           // namespaces whose Tenant restricts the list, and ancestors whose annotation does
 	Default     string   `json:"default"`               // effective default class; empty if none
 	DefaultFrom string   `json:"defaultFrom,omitempty"` // namespace of the Tenant that sets the default
