@@ -29,7 +29,7 @@ func TestScan_DaemonSetNodes(t *testing.T) {
 		return fmt.Sprintf("annotations: {%s: '%s'}", affinityclass.InjectedAnnotation, injection.Record(1<<10))
 	}
 	arm := corev1.Toleration{Key: "arch", Value: "arm", Effect: corev1.TaintEffectNoSchedule}
-	const outdated = "Warning TemplateOutdated"
+	const outdated, noNodes = "Warning TemplateOutdated", "Warning NoDaemonNodes"
 	for _, tt := range []struct {
 		name, class, node, record, spec string
 		// unnamed has the findings if the DaemonSet no longer names the class, so that a restart removes it.
@@ -41,7 +41,7 @@ func TestScan_DaemonSetNodes(t *testing.T) {
 		{"its template has the toleration", tolerating, tainted, record(arm), inPool + ", " + tolerating, nil, []string{outdated}},
 		{"its Pods keep a toleration that the class no longer has", "", tainted, record(arm), inPool + ", " + tolerating,
 			[]string{notTolerated, outdated}, []string{notTolerated, outdated}},
-		{"it has no node without its class either", "", "", record(), "nodeSelector: {pool: p, os: other}", nil, nil},
+		{"it has no node without its class either", "", "", record(), "nodeSelector: {pool: p, os: other}", []string{noNodes}, []string{noNodes}},
 	} {
 		for metadata, want := range map[string][]string{annotatedWithPool: tt.named, "": tt.unnamed} {
 			world := poolWorld(tt.class, sizedNode("p1", "pool: p", tt.node), sizedNode("p2", "pool: p", tainted), daemonSet(metadata, tt.record, tt.spec),

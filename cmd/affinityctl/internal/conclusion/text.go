@@ -60,18 +60,25 @@ func Count(all []scan.Conclusion) string {
 	return strings.Join(output.MapSlice(byResult(all), countSame), ", ")
 }
 
-// CountWorst is like Count for a first line. It names only the two worst results, and returns the number of workloads
-// that have another.
-func CountWorst(all []scan.Conclusion) (text string, others int) {
+// CountWorst is like Count for a first line. It names only the two worst results. It also returns the number of workloads
+// that have another result, among those that the report lists.
+func CountWorst(all, listed []scan.Conclusion) (text string, others int) {
 	const maxResults = 2
 	results := byResult(all)
-	named := min(len(results), maxResults)
-	return strings.Join(output.MapSlice(results[:named], countSame), ", and "), len(slices.Concat(results[named:]...))
+	named := results[:min(len(results), maxResults)]
+
+	for _, same := range byResult(listed) {
+		isNamed := slices.ContainsFunc(named, func(group []scan.Conclusion) bool { return CountPhrase(group[0]) == CountPhrase(same[0]) })
+		if !isNamed {
+			others += len(same)
+		}
+	}
+	return strings.Join(output.MapSlice(named, countSame), ", and "), others
 }
 
 // Summary is CountWorst with the clause about the other workloads.
 func Summary(all []scan.Conclusion) string {
-	text, others := CountWorst(all)
+	text, others := CountWorst(all, all)
 	return text + Others(0, others)
 }
 
@@ -127,12 +134,12 @@ const UnreadHeadline = "Some input could not be read; no problems were found in 
 
 // Headline summarizes the conclusions in one sentence, without a full stop. "No problems found" does not mean
 // that every workload is shown to run: a DaemonSet without any node also gives that headline.
-func Headline(all []scan.Conclusion) string { return HeadlineWith(all, 0) }
+func Headline(all []scan.Conclusion) string { return HeadlineWith(all, all, 0) }
 
-// HeadlineWith is like Headline for a report that also has findings about other objects. It counts those only if some
+// HeadlineWith is like Headline for a report that lists only some workloads, and has findings about other objects. It counts those only if some
 // workload is not shown to run.
-func HeadlineWith(all []scan.Conclusion, findings int) string {
-	counts, others := CountWorst(all)
+func HeadlineWith(all, listed []scan.Conclusion, findings int) string {
+	counts, others := CountWorst(all, listed)
 	switch {
 	case Fails(all...):
 		return "Problems found: " + counts + Others(0, others+findings)

@@ -28,8 +28,18 @@ func TestHeadline_NamesTheTwoWorstResults(t *testing.T) {
 		{slices.Concat(outside, tolerated, pending, denied), 2, twoWorst + "; 10 other findings follow"},
 		{outside, 0, "No Pod seems to be blocked by a class, but 1 workload must restart to move"},
 	} {
-		if got := HeadlineWith(tt.all, tt.findings); got != tt.want {
+		if got := HeadlineWith(tt.all, tt.all, tt.findings); got != tt.want {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
+	}
+}
+
+func TestHeadline_PromisesOnlyListedWorkloads(t *testing.T) {
+	listed := []scan.Conclusion{{Result: diagnose.ResultDenied, Severity: diagnose.Problem}, {Result: diagnose.ResultPending, Severity: diagnose.Problem}}
+	unverified := scan.Conclusion{Result: diagnose.ResultUnknown, Severity: diagnose.Note}
+
+	const want = "Problems found: 1 workload would be denied, and 1 workload could not restart"
+	if got := HeadlineWith(append(listed, unverified), listed, 0); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -57,7 +57,8 @@ func (a *adviser) describeNoDaemonNodes(f *diagnose.Fact) Advice {
 	const symptom = "no node accepts its Pods: "
 	names := fixbuilder.TaintNames(f.Remedy.Taints)
 	if len(names) == 0 {
-		return newAdvice(symptom + "none matches its " + constraints.Describe(f.Restart.Failure.Pod))
+		return newAdvice(symptom+"none matches its "+constraints.Describe(f.Restart.Failure.Pod),
+			correct("correct that constraint, or label the nodes on which it should run"))
 	}
 
 	advice := newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + bounded.JoinTruncated(names, MaxNames, len(names)) + ")")

@@ -137,7 +137,8 @@ const (
 
 	// ReasonNoDaemonNodes means that no node accepts the Pods of a DaemonSet, and its class is not the cause.
 	//
-	// This is only a note. If the DaemonSet selects no node, as one for Windows may, only `why` reports it.
+	// Only `why` reports a DaemonSet in an excluded namespace, or one that waits for nodes of another operating system,
+	// another architecture or an empty class with `scalesFromZero`.
 	//
 	// Fails on: never.
 	ReasonNoDaemonNodes review.Reason = "NoDaemonNodes"

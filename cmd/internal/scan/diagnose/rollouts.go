@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
@@ -43,34 +42,6 @@ func checkNextRollout(d *Diagnosis, w *admit.Workload) {
 			d.add(f)
 		}
 	}
-}
-
-// checkDaemonNodes reports a DaemonSet that no node accepts, if its class is not the cause. Many clusters have some for a kind
-// of node that they lack, such as Windows. One that selects no node is therefore reported only if the user has asked about it.
-func checkDaemonNodes(d *Diagnosis, w *admit.Workload) {
-	it := w.Representative()
-	result := d.Restarts.Of(it)
-	if !wantsNoPods(result) || d.remedies[it].ByPolicy {
-		return
-	}
-
-	f := Fact{Kind: NoDaemonNodes, Item: it, Limit: d.LimitOf(it), Restart: result}
-	selects := constraints.NewMatcher(result.Failure.Pod)
-	for _, node := range d.Cluster.Nodes() {
-		if selects(node) {
-			f.Remedy.Taints = append(f.Remedy.Taints, constraints.Untolerated(node, result.Failure.Pod.Spec.Tolerations)...)
-		}
-	}
-
-	isKeptOff := len(f.Remedy.Taints) > 0 && !d.Cluster.IsExcluded(w.Object.Namespace)
-	if isKeptOff || d.isExplained(w) {
-		d.add(f)
-	}
-}
-
-// wantsNoPods reports whether a DaemonSet would have no node even without its class, and thus no Pod that could fail.
-func wantsNoPods(result restart.Prediction) bool {
-	return result.Failure != nil && result.Failure.NoDaemonNodes && result.Failure.Blame == restart.BlameOther
 }
 
 func (d *Diagnosis) isExplained(w *admit.Workload) bool {

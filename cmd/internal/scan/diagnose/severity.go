@@ -116,7 +116,7 @@ var rules = map[Kind]struct {
 	NodeAgentInDeny:   {ResultAttention, ReasonBlocksRecovery, Warning, Warning},
 	CertManagerInDeny: {ResultAttention, ReasonBlocksRecovery, Warning, Warning},
 	TemplateOutdated:  {ResultAttention, ReasonTemplateOutdated, Warning, Warning},
-	NoDaemonNodes:     {ResultAttention, ReasonNoDaemonNodes, Note, Note},
+	NoDaemonNodes:     {ResultAttention, ReasonNoDaemonNodes, Warning, Note},
 	QueuedByKueue:     {ResultAttention, ReasonKueueFlavor, Problem, Problem},
 
 	ReleaseKeyMistake: {ResultAttention, "", Warning, Warning},
@@ -167,7 +167,7 @@ func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
 // ByPolicy reports whether the policy is a cause of the finding.
 func (f *Finding) ByPolicy() bool {
 	switch f.Kind {
-	case CannotMove, CannotStart, CannotRestart, NextRolloutStalls, CreateFailed:
+	case CannotMove, CannotStart, CannotRestart, NextRolloutStalls, CreateFailed, NoDaemonNodes:
 		return false // these rank above Note because they need attention, but they also happen without a class
 	case DriverMissing:
 		return f.Limit.HasClasses()

@@ -49,7 +49,7 @@ func (r Report) headline() string {
 	workloads := conclusion.Of(r.Workloads)
 	others := len(r.otherProblems()) + r.Summary.Underived
 
-	text := conclusion.HeadlineWith(workloads, others)
+	text := conclusion.HeadlineWith(workloads, workloads, others)
 	allWouldRun := conclusion.Count(workloads) == ""
 	if others > 0 && allWouldRun {
 		text = "Every workload would run, but see " + output.Plural(others, "other finding")

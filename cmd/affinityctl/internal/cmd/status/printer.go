@@ -146,10 +146,12 @@ func (r *Report) answer() string {
 // problems and warnings. It has no full stop.
 func (r *Report) Headline() string {
 	var parts []string
+	var listed []scan.Conclusion // a workload has no entry if it is only unknown for lack of input
 	others := map[Result]int{}
 	for _, e := range r.Entries(nil) {
 		switch failure := "the " + e.check + " check fails"; {
 		case e.IsConclusion:
+			listed = append(listed, output.MapSlice(e.Group, func(p conclusion.Point) scan.Conclusion { return p.Conclusion })...)
 		case !e.isInstallationProblem():
 			others[e.Result] += len(e.Group)
 		case !slices.Contains(parts, failure):
@@ -158,7 +160,7 @@ func (r *Report) Headline() string {
 	}
 
 	workloads := output.MapSlice(r.Conclusions, func(w conclusion.Workload) scan.Conclusion { return w.Conclusion })
-	counts, otherWorkloads := conclusion.CountWorst(workloads)
+	counts, otherWorkloads := conclusion.CountWorst(workloads, listed)
 	if counts != "" {
 		parts = append(parts, counts)
 	}
@@ -184,7 +186,7 @@ func (r *Report) Headline() string {
 	case r.hasRecentDenials:
 		return strings.Join(append([]string{"Pods were denied recently"}, parts...), ", and ") + end
 	case counts != "":
-		return conclusion.HeadlineWith(workloads, others[Warning])
+		return conclusion.HeadlineWith(workloads, listed, others[Warning])
 	}
 	return conclusion.Headline(workloads) + end
 }
