@@ -45,11 +45,15 @@ jobTemplate: {spec: {template: {metadata: {labels: {app: report}}, spec: {`+oneO
 	c.expect(t, 1, "reserved for other", "", addToleration)
 	applied := c.applyInjectedObjects(t)
 
+	c.expect(t, 0, "created", "", "kubectl create rolebinding on-call -n orders --clusterrole=edit --user=on-call")
+	c.await(t, 0, "^Pod orders/train", "", "affinityctl why -n orders pod/train --as=on-call")
+
 	t.Run("only validation fails", c.checkValidationAloneFails)
 	t.Run("only mutation fails", c.checkMutationAloneFails)
 
 	objects.Must(t, c.ControlPlane.Kill(platform.Server))
 	t.Run("new Pods", c.checkNewPodsWait)
+	t.Run("why starts with the outage", c.checkWhyReportsOutage)
 	t.Run("copies of Pods", c.checkCopiesAreRejected)
 	t.Run("updates of Pods", func(t *testing.T) {
 		c.expect(t, 1, validationFails, "", removeGate)
@@ -121,6 +125,13 @@ func (c cluster) checkNewPodsWait(t *testing.T) {
 	}
 	c.expect(t, 1, "the API server cannot call it: [^;]*connection refused", "", "affinityctl status -n shop")
 	c.expect(t, 0, `apiserver_validating_admission_policy_check_total{enforcement_action="deny",\S*policy="affinity-webhook-pods-wait-for-server"`, "", "kubectl get --raw=/metrics")
+}
+
+func (c cluster) checkWhyReportsOutage(t *testing.T) {
+	const outage = "^The admission server does not answer.*connection refused"
+	c.expect(t, 1, outage, "", "affinityctl why -n orders pod/train")
+	c.expect(t, 1, outage, "", "affinityctl why -n orders pod/train --as=on-call")
+	c.expect(t, 1, outage, pod("lenient", "p", ""), "affinityctl why -f -") // its Pods start without their class
 }
 
 // copyOfTrain returns the stored Pod orders/train with another name and other labels. It keeps the mark and the injection.

@@ -1,7 +1,7 @@
 // Package why implements "affinityctl why", which explains the server's verdict on a Pod or
 // workload.
 //
-// The command sends a dry run in two cases. If another admission plugin seems to change the Pods of the namespace, it
+// The command sends dry runs of Pods. The first shows whether the server is down. If another admission plugin seems to change the Pods of the namespace, it
 // sends the next Pod. If the user may not read the nodes, it sends a copy of a Pending Pod, and quotes the server's
 // warning. With -f, it evaluates the files with the same scan as the command impact.
 package why
@@ -31,12 +31,13 @@ func New() *cobra.Command {
 		Long: `Explain the state of a Pod or workload, the verdict on its next Pod, and how to fix a
 problem. For another owner, such as a HelmRelease, explain everything that it owns.
 
-The command may send a Pod as a dry run, which needs permission to create Pods. If an
-exemption might cover a Pod that no built-in controller creates, the verdict is Unknown
-unless you set --creator.
+The command sends Pods as dry runs, which needs permission to create Pods. One shows
+whether the server is down; the server logs it as a denial of the Pod affinityctl-status.
+If an exemption might cover a Pod that no built-in controller creates, the verdict is
+Unknown unless you set --creator.
 
-The exit status is 1 only if the Pod is denied or the object does not exist. It is 4 if
-the verdict is Unknown.`,
+The exit status is 1 only if the Pod is denied, the server is down or the object does not
+exist. It is 4 if the verdict is Unknown.`,
 		Example: `  # Explain a running or pending Pod
   affinityctl why pod/web-0 -n shop
 

@@ -54,5 +54,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	report.setConclusions()
 	report.addMistakes(e.inventory.State()) // in the settings of the Namespaces and exemptions concerned
+
+	if e.inventory.Cluster != nil {
+		report.Outage = e.findOutage()
+	}
+	if report.Outage != nil {
+		report.withholdFixes()
+	}
 	return report, nil
 }
