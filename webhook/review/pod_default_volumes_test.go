@@ -211,3 +211,33 @@ func TestDefaultClass_DoesNotYieldToVolumesIfItIsTheOnlyWayInside(t *testing.T) 
 		t.Errorf("got %+v", injection)
 	}
 }
+
+// Release 0.16.0 gave these Pods only a preference. A new Pod would now require the default.
+func TestDefaultClass_UnchangedApplyKeepsAnEarlierPreference(t *testing.T) {
+	const (
+		preference = `[{"weight":100,"preference":{"matchExpressions":[{"key":"pool","operator":"In","values":["general"]}]}}]`
+		record     = `{"classes":[],"sources":{},"preferred":` + preference + `}`
+		injected   = `nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: ` + preference + `}`
+		apart      = "podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: host}]}"
+	)
+	for manifest, spec := range map[string]string{
+		"affinity: {" + apart + "}": "affinity: {" + apart + ", " + injected + "}",
+		mountsData:                  mountsData + ", affinity: {" + injected + "}",
+	} {
+		c := newDefaultCase(t)
+		c.options.Storage = fixed.NewStorage(t, fixed.BoundClaim("data", "pool", "general")...)
+		c.setSpec(t, manifest)
+		if !requiresGeneral(c.reviewer().Mutate(t.Context(), c.req, nil).Injection) {
+			t.Fatalf("{%s}: a new Pod does not require the default", manifest)
+		}
+
+		stored := c.req.Pod
+		stored.Spec = fromYAML[review.Spec](t, "{"+spec+"}")
+		stored.Metadata.Annotations = map[string]string{affinityclass.InjectedAnnotation: record}
+		c.req.Pod = fromYAML[review.Pod](t, apply(t, toJSON(t, c.req.Pod), review.Restore(&c.req.Pod, &stored)))
+
+		if v := c.reviewer().Update(t.Context(), c.req, &stored); !v.Admits() || toJSON(t, c.req.Pod) != toJSON(t, stored) {
+			t.Errorf("{%s}: got %s, and the Pod %s", manifest, v.Kind, toJSON(t, c.req.Pod))
+		}
+	}
+}

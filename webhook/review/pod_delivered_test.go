@@ -62,3 +62,24 @@ func TestMutate_PodOfThePreviousDeliveryKeepsThatClass(t *testing.T) {
 		})
 	}
 }
+
+// A rollback writes the template of the previous class again. With both selectors, the DaemonSet would lose all its Pods.
+func TestDaemonSet_TemplateOfThePreviousDeliveryKeepsThatClass(t *testing.T) {
+	for _, traits := range []string{"release selects=a", "deny release selects=a"} {
+		c := newDaemonSetCase(t).with(traits)
+		c.policy = c.policy.With(classFromJSON(t, "new", `{"nodeSelector":{"capacity":"new"}}`))
+		c.owner.Labels = map[string]string{policy.ClassLabel: "new"}
+		c.owner.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Explicit), policy.PreviousAnnotation: "a"}
+		c.owner.Release = &lineage.Release{Class: "new", Generation: 2}
+
+		// The stored template has both selectors, as release 0.16.0 wrote it.
+		c.sync()
+		c.wantNodes(traits+", without a delivery", "")
+		c.owner.Release.Given = true
+		c.sync()
+		c.wantNodes(traits+", after an unchanged sync", "")
+
+		c.restart()
+		c.wantNodes(traits+", after a rollout", "a")
+	}
+}

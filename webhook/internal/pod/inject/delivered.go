@@ -7,26 +7,17 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
-// keepDeliveredClasses replaces each class by its predecessor, if the Pod's chart was rendered with that one. This
+// asDelivered returns the class, or its predecessor if the Pod's chart was rendered with that one. This
 // happens until Flux has completed the upgrade to a new class, and after a rollback. The Pod must not get both classes,
 // because they may have no node in common. It gets the rest of the previous one, such as its tolerations.
 //
 // Anyone can write the previous selector, but gains nothing by it: validation admits that class during the change anyway,
 // and a class that the namespace may not use is not kept.
-func keepDeliveredClasses(d *gather.Description, classes []*affinityclass.Class) []*affinityclass.Class {
-	if len(d.Classes.Delivered) == 0 {
-		return classes
+func asDelivered(d *gather.Description, class *affinityclass.Class) *affinityclass.Class {
+	previous := usableOnly(d, d.Policy.ExistingClasses(d.Classes.Delivered[class.Name()]))
+	satisfies := func(class *affinityclass.Class) bool { return len(class.Check(d.Pod.Spec.Constraints)) == 0 }
+	if at := slices.IndexFunc(previous, satisfies); at >= 0 && !satisfies(class) {
+		return previous[at]
 	}
-
-	constraints := affinityclass.NewChecker(d.Pod.Spec.Constraints)
-	satisfies := func(class *affinityclass.Class) bool { return len(constraints.Violations(class)) == 0 }
-
-	kept := slices.Clone(classes)
-	for i, class := range classes {
-		previous := usableOnly(d, d.Policy.ExistingClasses(d.Classes.Delivered[class.Name()]))
-		if at := slices.IndexFunc(previous, satisfies); at >= 0 && !satisfies(class) {
-			kept[i] = previous[at]
-		}
-	}
-	return kept
+	return class
 }

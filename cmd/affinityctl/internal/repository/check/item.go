@@ -105,9 +105,10 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		return item, nil
 	}
 
-	// Drop the JSON to save memory, unless a release or a Kustomization may read values from it later.
+	// Drop the JSON to save memory, unless a release or a Kustomization may read values from it later, or it says where
+	// the volumes of Pods are.
 	keepsValues := k.KeepValues && kind.Kind == "ConfigMap"
-	if !mayNameAClass(document) && !keepsValues {
+	if !mayNameAClass(document) && !keepsValues && !isLoadableStorage(document) {
 		item.document = withoutContent(document)
 	}
 
@@ -129,6 +130,22 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		item.podSettings = findPodSettings(document.JSON)
 	}
 	return item, nil
+}
+
+// locatesVolumes reports whether objects of a kind decide where a volume is, and so whether its Pod requires a default.
+func locatesVolumes(kind schema.GroupKind) bool {
+	return kind == state.PersistentVolumeClaim || kind == state.PersistentVolume || kind == state.StorageClass
+}
+
+// isLoadableStorage reports whether a document is such an object, and can be decoded. One that cannot, for example for a
+// variable in place of its size, counts as missing and does not fail the check.
+func isLoadableStorage(d *manifest.Document) bool {
+	if !locatesVolumes(d.Object.GroupKind) {
+		return false
+	}
+	entry := state.Lookup(d.Object.GroupKind)
+	_, _, err := entry.Decode(d.JSON, d.Object.Namespace)
+	return err == nil && d.APIVersion == entry.GroupVersion().String()
 }
 
 // withoutContent returns the position and the metadata of a document.

@@ -1,4 +1,4 @@
-# The database only prefers the default, because it has volumes. The disk of db-1 is on the spot node.
+# The Pod db-1 only prefers the default, because its disk is on the spot node.
 apiVersion: v1
 kind: Namespace
 metadata: {name: shop}
