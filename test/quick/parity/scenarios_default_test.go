@@ -61,9 +61,9 @@ func clusterDefaultScenario() *scenario {
 func previousDeliveryScenario() *scenario {
 	changing := release("shop", "web", "dc2")
 	meta := changing["metadata"].(object)
-	meta["annotations"] = object{"affinity.cozystack.io/class-source": "explicit", policy.PreviousAnnotation: "old"}
+	meta["annotations"] = object{"affinity.cozystack.io/class-source": "explicit", "affinity.cozystack.io/delivery": "scheduling", policy.PreviousAnnotation: "old"}
 	meta["generation"] = 2
-	changing["spec"] = object{"values": object{"_scheduling": object{"affinityClass": "dc2"}}}
+	changing["spec"].(object)["values"].(object)["_scheduling"] = object{"affinityClass": "dc2"}
 
 	old := class("old", `{nodeSelector: {pool: old}, tolerations: [{key: old, operator: Exists}]}`)
 	w := &scenario{name: "previous delivery", flags: []string{"--platform-all=standard", "--platform-inject"}}

@@ -23,22 +23,23 @@ import (
 type stateLoader struct {
 	*files.Loader
 	state *state.State
-	texts map[Key][]byte // the JSON of each policy object and HelmRelease that was added
+	texts map[Key][]byte // the JSON of each policy object, HelmRelease and storage object that was added
 }
 
 // Add stores an object in the State. Of two copies, the later one counts, except for a storage object. Its
 // exported copy comes first, and shows whether it is bound.
 func (l *stateLoader) Add(d *manifest.Document) error {
 	key := KeyOf(d.Object)
-	err := l.Loader.Add(d)
-	if errors.Is(err, files.ErrDuplicate) && locatesVolumes(key.GroupKind) {
+	if locatesVolumes(key.GroupKind) && l.texts[key] != nil {
 		return nil
 	}
+
+	err := l.Loader.Add(d)
 	if errors.Is(err, files.ErrDuplicate) && hasSameSpec(l.texts[key], d.JSON) {
 		return files.NewLoader(l.state).Add(d) // a new Loader has not seen the first copy
 	}
 
-	if err == nil && (IsPolicy(key.GroupKind) || key.GroupKind == lineage.HelmRelease) {
+	if err == nil && (IsPolicy(key.GroupKind) || key.GroupKind == lineage.HelmRelease || locatesVolumes(key.GroupKind)) {
 		l.texts[key] = d.JSON
 	}
 	return err
