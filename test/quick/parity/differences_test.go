@@ -77,6 +77,7 @@ func lifecycleDifferences() []*difference {
 		{"bare", []string{routeAudit}, []string{"Unknown BinaryLost"}, []string{notListed}, "commands apply the Pod mutation themselves"},
 		{"bare", []string{routeCheck}, []string{"Unknown ClassUnderived"}, []string{"Allowed ClassDerived"}, "check applies the release mutation itself"},
 		{"former class", []string{routeCheck}, []string{"Allowed ClassChanging"}, []string{"Denied ContractBroken"}, "a release in a file is evaluated as new, so it has no previous class"},
+		{"previous delivery", []string{routeCheck}, []string{"Allowed ClassChanging"}, []string{"Allowed ContractKept"}, "a release in a file is evaluated as new, so its Pods get its class"},
 		{"class", []string{routeCheck}, []string{notStored}, []string{"Denied ClassMalformed"}, "CRD validation rejects the class before any webhook; check reports that rejection"},
 		{"Tenant", []string{routeCheck}, []string{notStored}, []string{"Denied TenantMalformed"}, "CRD validation rejects the Tenant before any webhook; check reports that rejection"},
 	}

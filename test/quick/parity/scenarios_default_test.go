@@ -69,7 +69,7 @@ func previousDeliveryScenario() *scenario {
 	w := &scenario{name: "previous delivery", flags: []string{"--platform-all=standard", "--platform-inject"}}
 	w.objects = append(classes(), old, namespace("shop", ""), changing)
 	for i, spec := range []string{"{containers: [{name: c, image: i}], nodeSelector: {pool: old}}", zoneSelector("dc2"), unconstrained} {
-		w.cases = append(w.cases, &testCase{about: "former class", object: pod("shop", fmt.Sprintf("p%d", i), "web", spec)})
+		w.cases = append(w.cases, &testCase{about: "previous delivery", object: pod("shop", fmt.Sprintf("p%d", i), "web", spec)})
 	}
 	return w
 }
