@@ -88,6 +88,11 @@ func TestReadRelease(t *testing.T) {
 			want:    lineage.Release{Chart: "redis"},
 		},
 		{
+			name:    "the URL of an OCIRepository ends in the name of its chart",
+			content: `{"spec":{"chart":{"kind":"OCIRepository","spec":{"url":"oci://example.com:5000/charts/redis/"}}}}`,
+			want:    lineage.Release{Chart: "redis"},
+		},
+		{
 			name:    "an empty targetPath can set the class, and another path cannot",
 			content: `{"spec":{"valuesFrom":[{"kind":"Secret","targetPath":""},{"kind":"ConfigMap","targetPath":"image.tag"}]}}`,
 			want:    lineage.Release{TakesFrom: []string{"Secret"}},

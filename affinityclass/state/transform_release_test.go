@@ -102,3 +102,14 @@ func TestStripRelease_AgreesWithReleaseShape(t *testing.T) {
 		}
 	}
 }
+
+func TestStripRelease_KeepsChartOfInlineOCIRepository(t *testing.T) {
+	template := map[string]any{"kind": "OCIRepository", "spec": map[string]any{"url": "oci://example.com/charts/redis"}}
+	object := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"chart": template}}}
+
+	stripRelease(Options{}, object)
+
+	if got := lineage.FromRelease(object, object.Object).Release.Chart; got != "redis" {
+		t.Errorf("got the chart %q, want redis", got)
+	}
+}

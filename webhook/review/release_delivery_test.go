@@ -237,6 +237,20 @@ func TestRelease_RebuiltObjectKeepsDerivedFields(t *testing.T) {
 	}
 }
 
+func TestDelivery_MatchesChartOfInlineOCIRepository(t *testing.T) {
+	w := tenantWorld()
+	config := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "redis", Delivery: delivery.Delivery{Form: delivery.Pod}}}}
+	reviewer := review.New(w.begin, w, review.Options{Deliveries: config})
+
+	for chart, getsValues := range map[string]bool{"redis": false, "other": true} {
+		written := `{"metadata":{"name":"web"},"spec":{"chart":{"kind":"OCIRepository","spec":{"url":"oci://example.com/charts/` + chart + `"}},"values":{"affinityClass":"dc1"}}}`
+		created := apply(t, written, reviewer.CompleteRelease(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, written)}))
+		if strings.Contains(created, "_scheduling") != getsValues {
+			t.Errorf("chart %s: want _scheduling in its values: %t, got %s", chart, getsValues, created)
+		}
+	}
+}
+
 func TestDelivery_MatchesInstalledChart(t *testing.T) {
 	w := tenantWorld()
 	config := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "redis", Delivery: delivery.Delivery{Form: delivery.Pod}}}}

@@ -249,6 +249,33 @@ func TestCheck_Repository(t *testing.T) {
 	}
 }
 
+func TestCheck_KindOfChartTemplate(t *testing.T) {
+	const url, named = "url: 'oci://example.com/charts/web'", "chart: web, sourceRef: {kind: HelmRepository, name: r}"
+	const rendered = `any(.results[]; .object.kind == "Pod" and .verdict == "Allowed")`
+	const invalid = `any(.results[]; .cause == "InvalidInput")`
+	for template, tt := range map[string]struct {
+		code int
+		want string
+	}{
+		"kind: HelmChart, spec: {" + named + "}":                                            {0, rendered},
+		"kind: OCIRepository, spec: {" + url + ", ref: {tag: 1.0.0}, secretRef: {name: a}}": {0, rendered},
+		"kind: OCIRepository, spec: {" + url + ", ref: {tag: 2.0.0}, insecure: true}":       {1, `any(.downloads[]; test("oci://example.com/charts/web --version 2.0.0") and test("--plain-http"))`},
+		"kind: OCIRepository, spec: {" + url + ", ref: {semver: 1.x, semverFilter: rc}}":    {1, `any(.results[]; .cause == "UnsupportedField")`},
+		"kind: OCIRepository, spec: {ref: {tag: 1.0.0}}":                                    {1, invalid},
+		"kind: OCIRepository, spec: {" + url + ", ref: {tag: 1.0.0}, chart: web}":           {1, invalid},
+		"spec: {" + url + ", " + named + "}":                                                {1, invalid},
+		"kind: Bucket, spec: {" + named + "}":                                               {1, invalid},
+	} {
+		t.Run(template, func(t *testing.T) {
+			files := webChart(".charts/web", "1.0.0")
+			files["app.yaml"] = helmRelease("chart: {"+template+"}") + "---\n" + clitest.Class("dc1", "nodeSelector: {zone: dc1}")
+			t.Chdir(t.TempDir())
+			files.write(t)
+			clitest.ExpectJSON(t, "", tt.code, tt.want, "check", "-f", "app.yaml", "--charts", ".charts", "--class", "dc1", "--inject")
+		})
+	}
+}
+
 func TestCheck_TextGroupsUnknownByCause(t *testing.T) {
 	files := repoFiles{"pod.yaml": podIn("web", "dc1"), "source.yaml": fluxSource("OCIRepository", "r", "url: 'oci://example.com/web', ref: {tag: 1.0.0}")}
 	for i := range 20 {

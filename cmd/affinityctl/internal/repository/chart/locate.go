@@ -11,8 +11,8 @@ import (
 )
 
 // This file follows the source references of a HelmRelease to its chart. A source is a Flux object that says where
-// files come from, such as a GitRepository or a HelmRepository. Locate calls byReference for spec.chartRef, and bySpec
-// for spec.chart. Most paths end in Find, which looks for a local copy of the chart.
+// files come from, such as a GitRepository or a HelmRepository. Locate calls byReference for spec.chartRef, and
+// byTemplate for spec.chart. Most paths end in Find, which looks for a local copy of the chart.
 
 // locator finds the chart of one HelmRelease.
 type locator struct {
@@ -35,7 +35,7 @@ func Locate(c *checkout.Checkout, lookup flux.Lookup, release *manifest.Document
 	if spec.ChartRef.Name != "" {
 		o, err = l.byReference(spec.ChartRef, release.Object.Namespace)
 	} else {
-		o, err = l.bySpec(&spec.Chart.Spec, release.Object.Namespace)
+		o, err = l.byTemplate(spec.Chart.Kind, &spec.Chart.Spec, release.Object.Namespace)
 	}
 	if err != nil {
 		return o, err
@@ -69,10 +69,7 @@ func (l locator) byReference(ref flux.Reference, namespace string) (Options, err
 		return l.bySpec(&source.Spec.ChartSpec, source.Namespace)
 
 	case source.Found && ref.Kind == "OCIRepository":
-		wanted := OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest"))
-		wanted.Insecure = source.Spec.Insecure
-		dir, err := Find(l.Checkout, wanted, l.fallbacks...)
-		return Options{Dir: dir}, err
+		return l.byOCIRepository(source)
 
 	case hasChartsEntry || ref.Kind == "":
 		dir, err := Find(l.Checkout, Reference{Name: ref.Name}, l.fallbacks...)
@@ -87,6 +84,26 @@ func (l locator) byReference(ref flux.Reference, namespace string) (Options, err
 	}
 	return Options{}, check.Omit(check.MissingChart, "the URL of %s %s/%s in spec.chartRef is not in the input; add its manifest, or pass the chart with --charts %[3]s=DIR",
 		ref.Kind, source.Namespace, ref.Name)
+}
+
+// byTemplate follows spec.chart, from which Flux creates a source of the given kind.
+func (l locator) byTemplate(kind string, spec *flux.SourceSpec, namespace string) (Options, error) {
+	isHelmChart := kind == "" || kind == "HelmChart"
+	switch {
+	case isHelmChart && spec.URL == "":
+		return l.bySpec(&spec.ChartSpec, namespace)
+	case kind == "OCIRepository" && spec.URL != "" && spec.Chart == "":
+		return l.byOCIRepository(&flux.Source{Spec: *spec})
+	}
+	return Options{}, check.Omit(check.InvalidInput, "spec.chart needs either the kind HelmChart with spec.chart.spec.chart, or the kind OCIRepository with spec.chart.spec.url")
+}
+
+// byOCIRepository finds the chart that an OCIRepository holds.
+func (l locator) byOCIRepository(source *flux.Source) (Options, error) {
+	wanted := OCIReference(source.Spec.URL, cmp.Or(source.Revision(), "latest"))
+	wanted.Insecure = source.Spec.Insecure
+	dir, err := Find(l.Checkout, wanted, l.fallbacks...)
+	return Options{Dir: dir}, err
 }
 
 // bySpec follows the spec of a HelmChart, or the same fields in spec.chart of a HelmRelease.

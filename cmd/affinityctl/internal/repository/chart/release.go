@@ -51,7 +51,8 @@ func (c *Chart) Release(class string, annotations map[string]string) (*manifest.
 // releaseSpec holds the fields of a HelmRelease that control how its chart is installed.
 type releaseSpec struct {
 	Chart struct {
-		Spec flux.ChartSpec `json:"spec"`
+		Kind string          `json:"kind"`
+		Spec flux.SourceSpec `json:"spec"`
 	} `json:"chart"`
 	ChartRef           flux.Reference         `json:"chartRef"`
 	Install            helmAction             `json:"install"`
@@ -111,7 +112,7 @@ func withoutClass(given json.RawMessage, annotations map[string]string) (map[str
 }
 
 func (s *releaseSpec) chart() string {
-	return cmp.Or(s.ChartRef.Name, s.Chart.Spec.Chart)
+	return lineage.ChartName(s.Chart.Spec.Chart, s.Chart.Spec.URL, s.ChartRef.Name)
 }
 
 // name returns the Helm release name. Source: the API types of Flux's helm-controller.

@@ -44,7 +44,16 @@ const (
 	objectRoot  = "." // the path of the top-level fields
 
 	patchTargetFields = "annotationSelector group kind labelSelector name namespace version"
+
+	// The fields in the spec of every Flux source, and those that an OCIRepository adds, apart from ref.
+	sharedSourceFields = "accessFrom certSecretRef interval provider proxySecretRef secretRef serviceAccountName suspend timeout verify"
+	ociFields          = "ignore insecure layerSelector url"
 )
+
+// ociRefFields returns the row for the field ref of an OCIRepository, which is at the given path.
+func ociRefFields(at string) fieldRow {
+	return fieldRow{at: at, applied: "digest semver tag", unsupported: "semverFilter"}
+}
 
 // below appends a field to each of several paths. For example, below("a b", "x") is "a.x b.x".
 func below(paths, field string) string {
@@ -85,8 +94,10 @@ var deployerFields = map[schema.GroupKind]map[string]fieldUse{
 			irrelevant: "dependsOn driftDetection healthCheckExprs interval maxHistory persistentClient serviceAccountName " +
 				"storageNamespace suspend timeout waitStrategy",
 		},
-		{at: "spec.chart", irrelevant: "metadata", unsupported: "kind"},
-		{at: "spec.chart.spec", applied: "chart ignoreMissingValuesFiles valuesFiles version", irrelevant: "interval reconcileStrategy verify", unsupported: "valuesFile"},
+		{at: "spec.chart", applied: "kind", irrelevant: "metadata"},
+		{at: "spec.chart.spec", applied: "chart ignoreMissingValuesFiles valuesFiles version", irrelevant: "reconcileStrategy", unsupported: "valuesFile"},
+		{at: "spec.chart.spec", applied: ociFields, irrelevant: sharedSourceFields},
+		ociRefFields("spec.chart.spec.ref"),
 		{at: "spec.chart.spec.sourceRef spec.chartRef", applied: "kind name namespace", irrelevant: "apiVersion"},
 		{at: "spec.commonMetadata", applied: "annotations labels"},
 		{
@@ -126,8 +137,8 @@ var sourceFields = map[string]map[string]fieldUse{
 		fieldRow{at: "spec.ref", applied: "branch commit name semver tag"},
 	),
 	"OCIRepository": indexSourceFields(
-		fieldRow{at: "spec", applied: "ignore insecure layerSelector url"},
-		fieldRow{at: "spec.ref", applied: "digest semver tag", unsupported: "semverFilter"},
+		fieldRow{at: "spec", applied: ociFields},
+		ociRefFields("spec.ref"),
 	),
 	"Bucket":         indexSourceFields(fieldRow{at: "spec", applied: "ignore", irrelevant: "bucketName endpoint insecure region sts", unsupported: "prefix"}),
 	"HelmRepository": indexSourceFields(fieldRow{at: "spec", applied: "insecure type url", irrelevant: "passCredentials"}),
@@ -147,7 +158,7 @@ var sourceFields = map[string]map[string]fieldUse{
 func indexSourceFields(rows ...fieldRow) map[string]fieldUse {
 	return indexFields(append(rows,
 		fieldRow{at: objectRoot, applied: "apiVersion kind metadata", irrelevant: "sops status"},
-		fieldRow{at: "spec", irrelevant: "accessFrom certSecretRef interval provider proxySecretRef secretRef serviceAccountName suspend timeout verify"},
+		fieldRow{at: "spec", irrelevant: sharedSourceFields},
 	))
 }
 

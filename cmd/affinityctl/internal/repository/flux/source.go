@@ -71,7 +71,7 @@ type Reference struct {
 	Namespace string `json:"namespace"`
 }
 
-// ChartSpec is the spec of a HelmChart, and the chart template of a HelmRelease.
+// ChartSpec is the spec of a HelmChart.
 type ChartSpec struct {
 	Chart              string    `json:"chart"`
 	Version            string    `json:"version"` // a range
@@ -85,25 +85,29 @@ type Source struct {
 	Reference `json:"-"`
 	Found     bool `json:"-"`
 	// Unsupported names the fields that may change the artifact, but are not applied.
-	Unsupported error `json:"-"`
-	Spec        struct {
-		ChartSpec
-		URL            string   `json:"url"`
-		Insecure       bool     `json:"insecure"`
-		Ignore         string   `json:"ignore"`
-		SparseCheckout []string `json:"sparseCheckout"`
-		LayerSelector  struct {
-			MediaType string `json:"mediaType"`
-		} `json:"layerSelector"`
-		Ref struct {
-			Branch string `json:"branch"`
-			Tag    string `json:"tag"`
-			SemVer string `json:"semver"`
-			Name   string `json:"name"`
-			Commit string `json:"commit"`
-			Digest string `json:"digest"`
-		} `json:"ref"`
-	} `json:"spec"`
+	Unsupported error      `json:"-"`
+	Spec        SourceSpec `json:"spec"`
+}
+
+// SourceSpec holds the fields of all kinds of sources. It is also the chart template of a HelmRelease, from which Flux
+// creates a HelmChart or an OCIRepository.
+type SourceSpec struct {
+	ChartSpec
+	URL            string   `json:"url"`
+	Insecure       bool     `json:"insecure"`
+	Ignore         string   `json:"ignore"`
+	SparseCheckout []string `json:"sparseCheckout"`
+	LayerSelector  struct {
+		MediaType string `json:"mediaType"`
+	} `json:"layerSelector"`
+	Ref struct {
+		Branch string `json:"branch"`
+		Tag    string `json:"tag"`
+		SemVer string `json:"semver"`
+		Name   string `json:"name"`
+		Commit string `json:"commit"`
+		Digest string `json:"digest"`
+	} `json:"ref"`
 }
 
 // ReadSource returns the source that an object in a namespace refers to.
