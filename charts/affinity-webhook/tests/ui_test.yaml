@@ -30,7 +30,21 @@ tests:
     asserts:
       - contains: {path: "spec.template.spec.containers[0].args", content: --tenant-source=helmreleases}
       - contains: {path: "spec.template.spec.containers[0].args", content: --refuse-weights}
+      - notContains: {path: "spec.template.spec.containers[0].args", content: --platform-all=off}
+      - notContains: {path: "spec.template.spec.containers[0].args", content: --platform-inject=false}
+      - notContains: {path: "spec.template.spec.containers[0].args", content: --reserved-nodes=off}
       - contains: {path: "spec.template.spec.containers[0].args", content: --host=affinity.example.com}
+
+  - it: is told which settings are off, because affinityctl assumes the chart's defaults
+    set:
+      platformNamespaces.all: false
+      reservedNodes.mode: "off"
+      ui: {enabled: true, from: [{podSelector: {}}]}
+    documentSelector: {path: kind, value: Deployment}
+    asserts:
+      - contains: {path: "spec.template.spec.containers[0].args", content: --platform-all=off}
+      - contains: {path: "spec.template.spec.containers[0].args", content: --platform-inject=false}
+      - contains: {path: "spec.template.spec.containers[0].args", content: --reserved-nodes=off}
 
   - it: accepts connections only from the proxy
     set:

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,7 +24,7 @@ var processSlots = make(chan struct{}, 3)
 func runAffinityctl(t *testing.T, into any, args ...string) (answered bool) {
 	t.Helper()
 	processSlots <- struct{}{}
-	command := exec.Command(affinityctl, append(args, "-o", "json")...)
+	command := exec.Command(affinityctl, append(platform.WithLabelledOnlyFlags(args...), "-o", "json")...) // the defaults of the server's flags
 	out, err := command.Output()
 	<-processSlots
 	var failed *exec.ExitError

@@ -99,7 +99,7 @@ func (c cluster) checkCommand(t *testing.T, flags string) string {
 	_, exported := c.run(t, "", "kubectl get affinityclasses,namespaces,nodes -o json")
 	file := filepath.Join(t.TempDir(), "cluster.json")
 	objects.Must(t, os.WriteFile(file, []byte(exported), 0o600))
-	return "affinityctl check -f - --classes " + file + " --reserved-nodes=deny " + flags
+	return "affinityctl check -f - --classes " + file + " --platform-all=off --platform-inject=false --reserved-nodes=deny " + flags
 }
 
 // createNamespace creates a Namespace with the given YAML in its metadata, and its ServiceAccount.

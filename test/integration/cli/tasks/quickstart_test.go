@@ -31,6 +31,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 
 	// The snapshot that the help describes must carry the server's settings, which govern the namespace default.
 	shell.succeed(`affinityctl help snapshots | sed -n '/^  {/,/^  }/p' | sh -e`)
+	shell.succeed("grep -q allMode snapshot.json")
 	shell.expect(`affinityctl namespaces --snapshot snapshot.json | awk '$1 == "default" {print $2}'`, "standard\n")
 
 	// The uninstall needs a release with a delivered class.

@@ -42,7 +42,7 @@ const layoutFaults = `(() => {
 })()`
 
 func TestEveryView_Layout(t *testing.T) {
-	at := startUI(t, "--snapshot", fixtureFile(t))
+	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
 	for _, view := range expectedViews {

@@ -110,8 +110,8 @@ func startSharedUI(t *testing.T, cp *controlplane.ControlPlane) string {
 
 	address := freeAddress(t)
 	_, port, _ := net.SplitHostPort(address)
-	cmd := exec.CommandContext(t.Context(), program, "ui", "--behind-proxy", "--port", port,
-		"--server", config.Host, "--certificate-authority", authority, "--cache-dir", t.TempDir())
+	cmd := exec.CommandContext(t.Context(), program, platform.WithLabelledOnlyFlags("ui", "--behind-proxy", "--port", port,
+		"--server", config.Host, "--certificate-authority", authority, "--cache-dir", t.TempDir())...)
 	cmd.Stderr = t.Output()
 	objects.Must(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it

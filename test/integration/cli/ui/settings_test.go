@@ -42,10 +42,10 @@ func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
 		harness.Holds(t, path+" uses the new settings", func() bool { return !strings.Contains(pageText(t, tab), denied) })
 	}
 
-	// The deletion changes no object that the page watches. Like the command, the page then refuses to guess the settings.
+	// The deletion changes no object that the page watches. Like the command, the page then assumes the chart's defaults.
 	do(t, tab, chromedp.Navigate(base+workload))
 	awaitLive(t, tab, "Warned")
 	objects.Must(t, p.ControlPlane.Terminate(platform.Server))
 	shell(t, p.ControlPlane, "kubectl delete configmap -n kube-public affinity-webhook-settings")
-	awaitBanner(t, tab, "the affinity webhook has stricter settings")
+	awaitLive(t, tab, denied)
 }

@@ -51,7 +51,7 @@ func awaitLive(t *testing.T, tab context.Context, want string) {
 
 func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 	cp := serveFixture(t).ControlPlane
-	at := startUI(t, "--kubeconfig", cp.Kubeconfig())
+	at := startLabelledOnlyUI(t, "--kubeconfig", cp.Kubeconfig())
 	open := func(t *testing.T, s screen, path string) context.Context {
 		tab := openTab(t, s, "status of 502", "status of 400")
 		base, token, _ := strings.Cut(at, "/?")
