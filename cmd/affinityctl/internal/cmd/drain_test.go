@@ -14,7 +14,6 @@ import (
 
 func TestDrain_Golden(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	for _, tt := range []struct {
 		name string
 		args []string

@@ -15,7 +15,6 @@ import (
 
 func TestMaintain_Golden(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -103,7 +102,6 @@ func editedSnapshot(t *testing.T, pairs ...string) string {
 // With --resume, uncordoned nodes count as done and accept the Pods of the others.
 func TestMaintain_Resume(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	begun := editedSnapshot(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
 	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
 	if code != 0 || errs != "" || !strings.Contains(out, "The maintenance of 1 node can go ahead, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
@@ -132,7 +130,6 @@ func TestMaintain_ForbiddenKinds(t *testing.T) {
 
 func TestMaintain_PendingPods(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const want = `any(.notes[]; startswith("1 Pod without a node may use free capacity first"))`
 	if errs := clitest.ExpectJSON(t, editedSnapshot(t, "      nodeName: n5\n", ""), 0, want, "maintain", "n1", "-f", "-"); errs != "" {
 		t.Errorf("stderr: %s", errs)
@@ -151,7 +148,6 @@ func TestMaintain_SnapshotWithoutBudgets(t *testing.T) {
 // Object names in a snapshot must not be able to inject commands into the script.
 func TestMaintain_ScriptQuotesNames(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	for _, name := range []string{"n1; reboot", "$(reboot)", "`reboot`", "n'1; reboot '", `n\"1`, `--all\nreboot`, "a b*"} {
 		text := editedSnapshot(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
 		code, script, errs := clitest.Invoke(t, text, "maintain", "-l", "rack=r1", "-f", "-", "-o", "script", "--image", "x'; reboot '")

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -259,7 +260,12 @@ func (m *PodModel) webhookFor(pod *corev1.Pod, template *review.Template) func(*
 	namespace, _ := m.state.Policy().Namespace(pod.Namespace)
 	isGoverned := namespace.Mode != ""
 
+	_, hasNoClasses := errors.AsType[unusedClassesError](UnreadError(m.state, state.AffinityClass))
+	needsClasses := namesClass(pod, template) || namespace.DefaultClass != "" || namespace.Restricted
+
 	switch {
+	case hasNoClasses && !needsClasses:
+		return nil
 	case isGoverned:
 		return m.evaluate
 	case m.lacksNamespace(pod.Namespace):

@@ -85,6 +85,11 @@ func (s *Source) mayUseClasses(st *state.State, found signs) bool {
 	return hasSettings && st.Options().Scope.ReservedNodes != "" || found.classes
 }
 
+// unusedClassesError is the reason why AffinityClasses are unread, if a snapshot shows no sign of any.
+type unusedClassesError struct{ error }
+
+func (e unusedClassesError) Unwrap() error { return e.error }
+
 // mayUseFlux reports whether the cluster may have HelmReleases: the files have one, some object refers to one, or
 // the files have no Pods whose labels would show it.
 func (s *Snapshot) mayUseFlux() bool {

@@ -247,11 +247,10 @@ func (s *Source) loadFiles(st *state.State, kinds []schema.GroupKind) (*state.St
 	}
 
 	// Record the kinds of which the files have no object as unread.
-	needed := slices.Concat(kinds, state.Storage(st.Options()))
-	if !s.mayUseClasses(st, found) {
-		needed = slices.DeleteFunc(needed, func(kind schema.GroupKind) bool { return kind == state.AffinityClass })
+	loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
+	if missing := st.Unread("", state.AffinityClass); missing != nil && !s.mayUseClasses(st, found) {
+		st.SetUnread(state.AffinityClass, "", unusedClassesError{missing.Reason})
 	}
-	loader.Lacking(needed...)
 	return st, PrintWarnings(s.Stderr, loader.Findings)
 }
 
