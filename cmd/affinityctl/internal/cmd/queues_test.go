@@ -70,6 +70,8 @@ func TestImpact_JobsRunInWaves(t *testing.T) {
 		{"a Job with the basic policy", nil, job(spec("scheduling: {schedulingPolicy: {basic: {}}}, ", "1", "")), 0, safe},
 
 		{"a service holds the room", []string{service}, job(spec("", "3", "")), 1, fails},
+		{"a service that loses its node takes the room", []string{zonalNode("old", "b", ""), settledSet("db", "4", "", "old-b"), cronJob(waves)},
+			zonalNode("old", "b", "taints: [{key: t, effect: NoSchedule}]"), 1, "CronJob shop/convert"},
 		{"a Job preempts a service", []string{urgent, service}, job(urgentWaves), 1, fails},
 		{"a Job preempts a low priority", []string{settledSet("db", "2", "priority: -5", "old-a")}, job(waves), 1, fails},
 		{"a gang that fits", nil, job(spec(gang, "500m", "")), 0, safe},

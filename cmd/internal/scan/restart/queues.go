@@ -97,7 +97,7 @@ func (r *run) checkQueues(results []placement.RestartResult) {
 		case mayWait:
 			waiting = append(waiting, i)
 			inputs[i] = probeOf(inputs[i])
-		case p.runsToCompletion(), p.isProbe(), r.planner.isOptional(p), r.isOutsideAdoption(p):
+		case p.runsToCompletion(), p.isProbe():
 			inputs[i].Replicas = nil // keep the entry, so that the indexes still match those of results
 		}
 	}
@@ -105,11 +105,20 @@ func (r *run) checkQueues(results []placement.RestartResult) {
 		return
 	}
 
-	later := r.simulate(append(inputs, r.finishPods())...)
+	// An optional restart may never happen. If it does, it keeps the room that it takes.
+	certain := slices.Clone(inputs)
+	for i, p := range r.plans {
+		if (r.planner.isOptional(p) || r.isOutsideAdoption(p)) && !slices.Contains(waiting, i) {
+			certain[i].Replicas = nil
+		}
+	}
+	later := r.simulate(append(certain, r.finishPods())...)
+	afterAll := sync.OnceValue(func() []placement.RestartResult { return r.simulate(append(inputs, r.finishPods())...) })
+
 	for _, i := range waiting {
 		switch p := r.plans[i]; {
 		case later[i].Reasons != nil: // waiting does not help, so the first result stands
-		case p.predictsFutureTasks():
+		case p.isRunningTask(), p.predictsFutureTasks() && isSafe(&afterAll()[i]):
 			results[i] = later[i]
 		default:
 			p.isQueued = true
