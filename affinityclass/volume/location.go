@@ -23,6 +23,8 @@ type Storage interface {
 	Volume(ctx context.Context, namespace, name string) (*corev1.PersistentVolume, error)
 	Class(ctx context.Context, namespace, name string) (*storagev1.StorageClass, error)
 	DefaultClass(ctx context.Context, namespace string) (*storagev1.StorageClass, error)
+	// FindVolumes returns the wanted volumes among those in memory, which may be none. It lists nothing.
+	FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume
 }
 
 // ErrNotInInput is wrapped by a Storage that reads files, if those have no object of the kind at all.
@@ -52,6 +54,8 @@ type Location struct {
 	InputErr error
 
 	reach reach // the nodes that can mount a placed volume, or for which any other can be created
+	// supply has the nodes with volumes of a StorageClass that creates none. Unlike reach, it ties no Pod to a domain.
+	supply reach
 }
 
 // IsLimited reports whether the volume, or its StorageClass, is known to be available to some nodes only.
@@ -80,13 +84,16 @@ func locate(ctx context.Context, storage Storage, namespace, name string, templa
 			claim = stored
 		}
 	}
+
+	// 2. It may have a volume or a node already. An admin can reserve a volume for a claim that does not exist yet.
+	if claim != nil && claim.Spec.VolumeName != "" {
+		return locateVolume(ctx, storage, namespace, name, claim.Spec.VolumeName)
+	}
+	if reserved := findReservedVolume(storage, namespace, name, claim); reserved != nil {
+		return Location{Binding: Placed, Volume: reserved, reach: reachOf(reserved)}, nil
+	}
 	if claim == nil {
 		return Location{}, nil
-	}
-
-	// 2. It may have a volume or a node already.
-	if claim.Spec.VolumeName != "" {
-		return locateVolume(ctx, storage, namespace, name, claim.Spec.VolumeName)
 	}
 	if node := claim.Annotations[storagehelpers.AnnSelectedNode]; node != "" {
 		isNode := corev1.NodeSelectorRequirement{Key: metav1.ObjectNameField, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}
@@ -109,7 +116,52 @@ func locate(ctx context.Context, storage Storage, namespace, name string, templa
 	if waitsForPod && !isCopy {
 		location.Binding = FollowsPod
 	}
+	if class.Provisioner == storagehelpers.NotSupportedProvisioner {
+		location.supply = supplyOf(storage, class.Name)
+	}
 	return location, nil
+}
+
+// findReservedVolume returns the volume whose claimRef names a claim that is not bound yet, or nil. claim may be nil. A
+// released volume has the UID of an earlier claim, and is not bound again.
+func findReservedVolume(storage Storage, namespace, name string, claim *corev1.PersistentVolumeClaim) *corev1.PersistentVolume {
+	reserved := storage.FindVolumes(func(volume *corev1.PersistentVolume) bool {
+		ref := volume.Spec.ClaimRef
+		if ref == nil || ref.Name != name || ref.Namespace != namespace {
+			return false
+		}
+		return ref.UID == "" || claim != nil && ref.UID == claim.UID
+	})
+	if len(reserved) == 0 {
+		return nil
+	}
+	return reserved[0]
+}
+
+// supplyOf returns the nodes that can mount a volume of a StorageClass. It is not limited if no volume is known. Volumes
+// that are in use count, so a Pod waits for a free one in its default, as it does for a full node.
+func supplyOf(storage Storage, class string) reach {
+	volumes := storage.FindVolumes(func(volume *corev1.PersistentVolume) bool {
+		return storagehelpers.GetPersistentVolumeClass(volume) == class
+	})
+	if len(volumes) == 0 {
+		return reach{}
+	}
+
+	all, seen := &corev1.NodeSelector{}, map[string]bool{}
+	for _, volume := range volumes {
+		r := reachOf(volume)
+		if !r.isLimited() {
+			return reach{}
+		}
+		for _, term := range r.terms() {
+			if text := term.String(); !seen[text] { // a node often has many disks
+				seen[text] = true
+				all.NodeSelectorTerms = append(all.NodeSelectorTerms, term)
+			}
+		}
+	}
+	return reach{affinity: all}
 }
 
 func locateVolume(ctx context.Context, storage Storage, namespace, claim, name string) (Location, error) {
@@ -182,6 +234,9 @@ func MayBeOutside(class *affinityclass.Class, locations []Location, nodes func()
 			return true
 		case location.IsLimited():
 			limited = append(limited, location)
+		}
+		if location.supply.isLimited() {
+			limited = append(limited, Location{Binding: location.Binding, reach: location.supply})
 		}
 	}
 	if len(limited) == 0 {

@@ -33,6 +33,7 @@ func storageClasses() []string {
 		class("immediate", isDefault+`creationTimestamp: "2026-01-01T00:00:00Z"`, ""),
 		class("immediate-in-general", "", only("pool", "general")),
 		class("immediate-in-two", "", only("pool", "general, spare")),
+		class("static", "", waits+"provisioner: kubernetes.io/no-provisioner"),
 		class("late-in-zone", "", waits+only("zone", "a")),
 		class("late-in-spare", "", waits+only("pool", "spare")),
 	}
@@ -105,6 +106,12 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		return []string{"{kind: PersistentVolumeClaim, metadata: {name: data, " + metadata + "}, spec: {" + spec + "}}"}
 	}
 	onHost := func(name, node string) []string { return fixed.BoundClaim(name, corev1.LabelHostname, node) }
+	disk := func(name, node, spec string) string {
+		return "{kind: PersistentVolume, metadata: {name: " + name + "}, spec: {" + spec + ", nodeAffinity: {required: {nodeSelectorTerms: " +
+			"[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [" + node + "]}]}]}}}}"
+	}
+	const static = "storageClassName: static"
+	outside, reserved := disk("outside", "spare", static), "claimRef: {namespace: shop, name: data"
 	withoutDefaultNodes := func(c *defaultCase) { c.options.Nodes = func() []*corev1.Node { return poolNodes()[1:] } }
 	mountsTwo := func(c *defaultCase) {
 		c.setSpec(t, "volumes: [{persistentVolumeClaim: {claimName: data}}, {persistentVolumeClaim: {claimName: logs}}]")
@@ -127,6 +134,21 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		"the old claim is being deleted": {
 			objects: append(onHost("data", "spare"), claim(`deletionTimestamp: "2026-01-01T00:00:00Z"`, "volumeName: data")...), required: true,
 		},
+
+		"static volumes, none yet":          {objects: claim("", static), required: true},
+		"static volumes, all outside":       {objects: append(claim("", static), outside, disk("other-class", "general", "storageClassName: late"))},
+		"static volumes, one inside":        {objects: append(claim("", static), outside, disk("inside", "general", static)), required: true},
+		"static volumes, one inside in use": {objects: append(claim("", static), outside, disk("inside", "general", static+", claimRef: {name: other}")), required: true},
+		"static volumes, one on every node": {objects: append(claim("", static), outside, "{kind: PersistentVolume, metadata: {name: nfs}, spec: {"+static+"}}"), required: true},
+		"dynamic volumes, all outside":      {objects: append(claim("", "storageClassName: late"), disk("old", "spare", "storageClassName: late")), required: true},
+
+		"a reserved volume outside":            {objects: append(claim("", ""), disk("kept", "spare", reserved+"}"))},
+		"a reserved volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+"}")}},
+		"a volume that is being bound outside": {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: new}"))},
+		"a released volume":                    {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: old}")), required: true},
+		"a released volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+", uid: old}")}, required: true},
+		"a volume for another namespace":       {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: other, name: data}")), required: true},
+		"a volume for another claim":           {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: shop, name: logs}")), required: true},
 
 		"no nodes, and a new volume in a zone":   {objects: claim("", "storageClassName: late-in-zone"), change: withoutDefaultNodes, required: true},
 		"no nodes, and a new volume outside":     {objects: claim("", "storageClassName: late-in-spare"), change: withoutDefaultNodes},

@@ -74,6 +74,11 @@ func (s *Storage) Volume(_ context.Context, _, name string) (*corev1.PersistentV
 	return s.volumes[name], s.Errors["PersistentVolume"]
 }
 
+// FindVolumes implements volume.Storage.
+func (s *Storage) FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
+	return slices.DeleteFunc(slices.Collect(maps.Values(s.volumes)), func(volume *corev1.PersistentVolume) bool { return !wanted(volume) })
+}
+
 // Class implements volume.Storage.
 func (s *Storage) Class(_ context.Context, _, name string) (*storagev1.StorageClass, error) {
 	return s.classes[name], s.Errors["StorageClass"]

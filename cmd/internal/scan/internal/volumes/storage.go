@@ -42,6 +42,11 @@ func (s Storage) Volume(ctx context.Context, _, name string) (*corev1.Persistent
 	return found, markNotInFiles(err)
 }
 
+// FindVolumes implements volume.Storage.
+func (s Storage) FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
+	return s.State.Placement().Storage().FindVolumes(wanted)
+}
+
 // Class implements volume.Storage.
 func (s Storage) Class(ctx context.Context, _, name string) (*storagev1.StorageClass, error) {
 	classes, err := s.classes(ctx)
