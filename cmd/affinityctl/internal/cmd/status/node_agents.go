@@ -8,18 +8,13 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
-	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // addUncheckedNodeAgents lists, for a server of 0.16.0, the node agents whose nodes depend on their writer after the
-// upgrade. The cluster does not show who writes them. Delete this in the release after 0.17.0. server may be nil.
-func addUncheckedNodeAgents(ctx context.Context, c *Check, evaluator *evaluate.Evaluator, scanned *scan.Scan, server *settings.Settings) {
-	if server == nil || server.ChecksNodeAgents {
-		return
-	}
-
+// upgrade. The cluster does not show who writes them. Delete this in the release after 0.17.0.
+func addUncheckedNodeAgents(ctx context.Context, c *Check, evaluator *evaluate.Evaluator, scanned *scan.Scan) {
 	dependsOnWriter := func(result *scan.ObjectResult) bool {
 		request, _ := result.Review()
 		return evaluator.DependsOnWriter(ctx, request)

@@ -68,6 +68,7 @@ func (r *Report) namespaceTable(width int) string {
 
 // entriesText formats the Entries. The causes that stop Pods and those of each check have separate limits, so that none
 // hides another. A user who tries out a setting, as with --reserved-nodes=deny, needs to see all that it would affect.
+// So does one who prepares an upgrade.
 func (r *Report) entriesText(width int) string {
 	type list struct {
 		check     string
@@ -81,7 +82,7 @@ func (r *Report) entriesText(width int) string {
 		if e.IsStopped {
 			limit = maxStoppingCauses
 		}
-		if in := (list{e.check, e.IsStopped}); printed[in] < limit || r.assumesSettings {
+		if in := (list{e.check, e.IsStopped}); printed[in] < limit || r.assumesSettings || r.precedesUpgrade {
 			printed[in]++
 			b.WriteString(e.text(width))
 		} else {
