@@ -80,7 +80,6 @@ func TestAdopt_UndoFindsDaemonSetsThatLosePods(t *testing.T) {
 // The stand-in API server rejects writes, so --apply would exit with status 4 if it took a step.
 func TestAdopt_UndoKeepsInjectionForDaemonSet(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	kubeconfig := serveForUndo(t, edgeAgent{own: "{key: own},"}.cluster(clitest.Injecting))
 
 	for flag, code := range map[string]int{"--force": 1, "--inject": 1, "--fail-on=missing": 1, "--fail-on=denied": 0} {

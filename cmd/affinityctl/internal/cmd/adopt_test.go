@@ -214,7 +214,6 @@ func TestAdopt_Inject(t *testing.T) {
 
 func TestAdopt_UndoInjection(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const pinned = "nodeSelector: {zone: dc1}"
 	for _, tt := range []struct {
 		labels, template string

@@ -32,7 +32,6 @@ func undoTeams(spec string, names ...string) []string {
 
 func TestAdopt_UndoPrintsEachCauseOnce(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	for name, test := range map[string]struct{ spec, namespaces, want string }{
 		"refused": {"nodeSelector: {pool: edge}", "a b plain", `
 Enforcement stays on in 2 of 3 namespaces: without it, 2 workloads could not restart.

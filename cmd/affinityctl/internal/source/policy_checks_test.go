@@ -23,6 +23,7 @@ func checkPolicy(t *testing.T, labels, annotations string, objects ...string) (f
 	snapshot = strings.ReplaceAll(snapshot, "kind: Node,", "kind: Node, "+ready+",")
 
 	src := source.New()
+	src.Rules.Scope = src.LabelledOnlyScope()
 	src.Files = []string{clitest.WriteFile(t, snapshot)}
 	inventory, scan, err := src.Scan(t.Context(), source.InventoryOptions{Namespace: new(""), Whole: []schema.GroupKind{state.AffinityClass}})
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -98,6 +99,21 @@ func (s *Source) AssumesSettings() bool {
 	noFlagIsSet := func(string) bool { return false }
 	s.Settings.Apply(&withoutFlags, noFlagIsSet)
 	return !equality.Semantic.DeepEqual(withoutFlags.Scope, s.Rules.Scope)
+}
+
+// LabelledOnlyScope returns s.Rules.Scope without the settings for the whole cluster, except those that a flag sets.
+func (s *Source) LabelledOnlyScope() policy.Scope {
+	scope := s.Rules.Scope
+	if !s.Overrides["platform-all"] {
+		scope.AllMode = ""
+	}
+	if !s.Overrides["platform-inject"] {
+		scope.PlatformInject = false
+	}
+	if !s.Overrides["reserved-nodes"] {
+		scope.ReservedNodes = ""
+	}
+	return scope
 }
 
 // errNoConnection wraps a connection error other than a timeout.

@@ -88,6 +88,11 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	}
 
 	src := o.SourceFor(cmd)
+	if o.undo && src.Settings == nil {
+		// The uninstall removes the settings, and --undo is its next step. If a server still governs the namespace,
+		// its NamespaceAffinity shows that, and the command fails.
+		src.Rules.Scope = src.LabelledOnlyScope()
+	}
 	namespaces, err := o.selection.read(cmd.Context(), src)
 	if err != nil {
 		return err

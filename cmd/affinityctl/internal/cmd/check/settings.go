@@ -21,13 +21,7 @@ func (in *inputs) readSettings(src *source.Source, o *Options) (err error) {
 	if o.asksForOwnConstraints(src) {
 		// The settings for the whole cluster would inject the class, and skip node agents. Without them, a namespace
 		// that has no mode is evaluated in deny mode.
-		in.Rules.Scope.PlatformInject = false
-		if !src.Overrides["platform-all"] {
-			in.Rules.Scope.AllMode = ""
-		}
-		if !src.Overrides["reserved-nodes"] {
-			in.Rules.Scope.ReservedNodes = ""
-		}
+		in.Rules.Scope = src.LabelledOnlyScope()
 	}
 
 	in.Deliveries = src.Settings.ReviewOptions().Deliveries
