@@ -23,12 +23,10 @@ const reservedUsers = `{apiVersion: v1, kind: Namespace, metadata: {name: plain,
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: inner}, spec: {nodeSelector: {pool: fast}}}`
 
-// labelledOnlySettings are those of a server that governs only the namespaces with the enforce label.
-const labelledOnlySettings = `{apiVersion: v1, kind: ConfigMap, metadata: {name: affinity-webhook-settings, namespace: kube-public},
-  data: {settings.json: '{"tenantSource": "tenants", "platform": {"mode": "deny"}, "unsatisfiableRequire": "Deny"}'}}`
-
 func TestReservedClass_PagesShowWhoMayUseIt(t *testing.T) {
-	handler := serveTwoPools(t, reservedUsers+"\n---\n"+labelledOnlySettings)
+	backend := snapshotBackend(t, twoPoolsWith(reservedUsers))
+	backend.base.Rules.Scope = backend.base.LabelledOnlyScope()
+	handler := New(Config{Backend: backend, Static: true, Token: token, LogError: func(string) {}})
 	const selfAllowed = "general not fast: reserved for other namespaces"
 	for target, texts := range map[string][]string{
 		"/classes/fast": {"Namespaces that may use it listed shop Requests"},
