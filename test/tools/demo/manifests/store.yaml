@@ -3,12 +3,13 @@ kind: Namespace
 metadata:
   name: store
 ---
-# No two of these Pods may share a node.
+# No two of these Pods may share a node. The default class has only one, so they opt out of it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: web
   namespace: store
+  annotations: {affinity.cozystack.io/class: ""}
 spec:
   replicas: 3
   strategy: {type: Recreate}
