@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -23,8 +24,8 @@ type Storage interface {
 	Volume(ctx context.Context, namespace, name string) (*corev1.PersistentVolume, error)
 	Class(ctx context.Context, namespace, name string) (*storagev1.StorageClass, error)
 	DefaultClass(ctx context.Context, namespace string) (*storagev1.StorageClass, error)
-	// FindVolumes returns the wanted volumes among those in memory, which may be none. It lists nothing.
-	FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume
+	// FindVolumes returns the wanted volumes, in any order. It returns none if the volumes cannot be listed.
+	FindVolumes(ctx context.Context, wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume
 }
 
 // ErrNotInInput is wrapped by a Storage that reads files, if those have no object of the kind at all.
@@ -89,7 +90,7 @@ func locate(ctx context.Context, storage Storage, namespace, name string, templa
 	if claim != nil && claim.Spec.VolumeName != "" {
 		return locateVolume(ctx, storage, namespace, name, claim.Spec.VolumeName)
 	}
-	if reserved := findReservedVolume(storage, namespace, name, claim); reserved != nil {
+	if reserved := findReservedVolume(ctx, storage, namespace, name, claim); reserved != nil {
 		return Location{Binding: Placed, Volume: reserved, reach: reachOf(reserved)}, nil
 	}
 	if claim == nil {
@@ -117,15 +118,15 @@ func locate(ctx context.Context, storage Storage, namespace, name string, templa
 		location.Binding = FollowsPod
 	}
 	if class.Provisioner == storagehelpers.NotSupportedProvisioner {
-		location.supply = supplyOf(storage, class.Name)
+		location.supply = supplyOf(ctx, storage, class.Name)
 	}
 	return location, nil
 }
 
 // findReservedVolume returns the volume whose claimRef names a claim that is not bound yet, or nil. claim may be nil. A
 // released volume has the UID of an earlier claim, and is not bound again.
-func findReservedVolume(storage Storage, namespace, name string, claim *corev1.PersistentVolumeClaim) *corev1.PersistentVolume {
-	reserved := storage.FindVolumes(func(volume *corev1.PersistentVolume) bool {
+func findReservedVolume(ctx context.Context, storage Storage, namespace, name string, claim *corev1.PersistentVolumeClaim) *corev1.PersistentVolume {
+	reserved := storage.FindVolumes(ctx, func(volume *corev1.PersistentVolume) bool {
 		ref := volume.Spec.ClaimRef
 		if ref == nil || ref.Name != name || ref.Namespace != namespace {
 			return false
@@ -135,13 +136,13 @@ func findReservedVolume(storage Storage, namespace, name string, claim *corev1.P
 	if len(reserved) == 0 {
 		return nil
 	}
-	return reserved[0]
+	return slices.MinFunc(reserved, func(a, b *corev1.PersistentVolume) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // supplyOf returns the nodes that can mount a volume of a StorageClass. It is not limited if no volume is known. Volumes
 // that are in use count, so a Pod waits for a free one in its default, as it does for a full node.
-func supplyOf(storage Storage, class string) reach {
-	volumes := storage.FindVolumes(func(volume *corev1.PersistentVolume) bool {
+func supplyOf(ctx context.Context, storage Storage, class string) reach {
+	volumes := storage.FindVolumes(ctx, func(volume *corev1.PersistentVolume) bool {
 		return storagehelpers.GetPersistentVolumeClass(volume) == class
 	})
 	if len(volumes) == 0 {

@@ -7,7 +7,6 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/volume"
 )
@@ -45,10 +44,9 @@ func (v *Volumes) Volume(ctx context.Context, namespace, name string) (*corev1.P
 	return readStorage(ctx, v, namespace, state.PersistentVolume, key, &corev1.PersistentVolume{})
 }
 
-// FindVolumes implements volume.Storage. The State has volumes only if the server has previews.
-func (v *Volumes) FindVolumes(wanted func(*corev1.PersistentVolume) bool) (found []*corev1.PersistentVolume) {
-	v.state.Placed(func(s *placement.Snapshot) { found = s.Storage().FindVolumes(wanted) })
-	return found
+// FindVolumes implements volume.Storage. It uses only the cache, which has volumes if the server has previews.
+func (v *Volumes) FindVolumes(_ context.Context, wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
+	return state.Find(v.state, state.PersistentVolume, wanted)
 }
 
 // Class implements volume.Storage. It always reads from the API server, because only a new claim needs its class.

@@ -75,7 +75,7 @@ func (s *Storage) Volume(_ context.Context, _, name string) (*corev1.PersistentV
 }
 
 // FindVolumes implements volume.Storage.
-func (s *Storage) FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
+func (s *Storage) FindVolumes(_ context.Context, wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
 	return slices.DeleteFunc(slices.Collect(maps.Values(s.volumes)), func(volume *corev1.PersistentVolume) bool { return !wanted(volume) })
 }
 

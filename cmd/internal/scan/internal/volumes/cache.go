@@ -189,7 +189,12 @@ func (c *Cache) volume(ctx context.Context, name string) (*corev1.PersistentVolu
 			return pv, nil
 		}
 	}
+	volumes, err := c.allVolumes(ctx)
+	return volumes[name], err
+}
 
+// allVolumes lists the volumes on first use, and returns them by name. The result is not modified later.
+func (c *Cache) allVolumes(ctx context.Context) (map[string]*corev1.PersistentVolume, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.volumes == nil {
@@ -204,7 +209,7 @@ func (c *Cache) volume(ctx context.Context, name string) (*corev1.PersistentVolu
 			return nil
 		})
 	}
-	return c.volumes[name], c.volumesErr
+	return c.volumes, c.volumesErr
 }
 
 // Retained returns the bound claims that an object owns, and those whose name is one of the prefixes followed

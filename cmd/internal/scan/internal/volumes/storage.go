@@ -43,8 +43,20 @@ func (s Storage) Volume(ctx context.Context, _, name string) (*corev1.Persistent
 }
 
 // FindVolumes implements volume.Storage.
-func (s Storage) FindVolumes(wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
-	return s.State.Placement().Storage().FindVolumes(wanted)
+func (s Storage) FindVolumes(ctx context.Context, wanted func(*corev1.PersistentVolume) bool) []*corev1.PersistentVolume {
+	view := s.State.Placement().Storage()
+	found := view.FindVolumes(wanted)
+	if hasAll := s.State.Count(state.PersistentVolume) > 0 && view.Read(placement.PersistentVolumes); hasAll {
+		return found
+	}
+
+	listed, _ := s.Cache.allVolumes(ctx) // the prediction of a restart reports volumes that were not read
+	for _, volume := range listed {
+		if wanted(volume) {
+			found = append(found, volume)
+		}
+	}
+	return found
 }
 
 // Class implements volume.Storage.
