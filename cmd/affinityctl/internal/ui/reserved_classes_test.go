@@ -26,6 +26,7 @@ const reservedUsers = `{apiVersion: v1, kind: Namespace, metadata: {name: plain,
 func TestReservedClass_PagesShowWhoMayUseIt(t *testing.T) {
 	backend := snapshotBackend(t, twoPoolsWith(reservedUsers))
 	backend.base.Rules.Scope = backend.base.LabelledOnlyScope()
+	backend.base.Overrides = map[string]bool{"platform-all": true, "platform-inject": true, "reserved-nodes": true} // as the flags do
 	handler := New(Config{Backend: backend, Static: true, Token: token, LogError: func(string) {}})
 	const selfAllowed = "general not fast: reserved for other namespaces"
 	for target, texts := range map[string][]string{

@@ -32,9 +32,8 @@ func New() *cobra.Command {
 problem. For another owner, such as a HelmRelease, explain everything that it owns.
 
 The command sends Pods as dry runs, which needs permission to create Pods. One shows
-whether the server is down; the server logs it as a denial of the Pod affinityctl-status.
-If an exemption might cover a Pod that no built-in controller creates, the verdict is
-Unknown unless you set --creator.
+whether the server is down; the server logs it as a denial. If an exemption might cover a
+Pod that no built-in controller creates, the verdict is Unknown unless you set --creator.
 
 The exit status is 1 only if the Pod is denied, the server is down or the object does not
 exist. It is 4 if the verdict is Unknown.`,
