@@ -134,8 +134,6 @@ const restrictedTenant = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClas
 
 func TestAudit_TenantCannotHidePod(t *testing.T) {
 	t.Parallel()
-	published := clitest.DefaultSettings()
-	published.ReadableKinds[""] = []string{"nodes"}
 	var labels strings.Builder
 	for i := range 17_000 {
 		fmt.Fprintf(&labels, "l%d: a, ", i)
@@ -146,7 +144,6 @@ func TestAudit_TenantCannotHidePod(t *testing.T) {
 		{"by a forged class label", "labels: {apps.cozystack.io/affinity-class: none}", "--placed"},
 	} {
 		cluster := apiserver.New(t, restrictedTenant+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
-		cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))
 		if code, out, errs := clitest.Invoke(t, "", "audit", tt.flags, "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "hidden") {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
 		}

@@ -1,10 +1,14 @@
 package audit
 
 import (
+	"slices"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Report is the result of the audit command.
@@ -19,7 +23,13 @@ type Report struct {
 
 // fails reports whether --fail-on selects a conclusion, or one of the Pods and releases that the summary counts.
 func (r Report) fails(on cmdutil.FailOn) bool {
-	return on.Selects(conclusion.Of(r.Workloads)...) || on.Matches(&r.Summary)
+	// The summary counts such a Pod as unknown, and any tenant can give its Pod an owner that the server may not read.
+	isDeniedForOwner := func(c scan.Conclusion) bool {
+		return c.Result == diagnose.ResultDenied && c.Reason == review.OwnerForbidden
+	}
+
+	conclusions := conclusion.Of(r.Workloads)
+	return on.Selects(conclusions...) || on.Matches(&r.Summary) || on.Has("denied") && slices.ContainsFunc(conclusions, isDeniedForOwner)
 }
 
 // MisplacedReport lists the Pods and Machines that could not be scheduled onto their current node
