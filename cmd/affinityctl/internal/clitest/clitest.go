@@ -29,7 +29,9 @@ func Invoke(t testing.TB, stdin string, args ...string) (code int, stdout, stder
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := root.New()
-	applyAssumedFlags(t, cmd, args)
+	if selected, _, err := cmd.Find(args); err == nil {
+		applyAssumedFlags(t, selected.Flags())
+	}
 	cmd.SetArgs(args)
 	cmd.SetIn(strings.NewReader(stdin))
 	cmd.SetOut(&out)

@@ -15,7 +15,9 @@ func InvokeOnTerminal(t testing.TB, columns int, args ...string) (code int, stdo
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := root.New()
-	applyAssumedFlags(t, cmd, args)
+	if selected, _, err := cmd.Find(args); err == nil {
+		applyAssumedFlags(t, selected.Flags())
+	}
 	cmd.SetArgs(args)
 	cmd.SetIn(strings.NewReader(""))
 	cmd.SetOut(&output.Terminal{Writer: &out, Columns: columns})
