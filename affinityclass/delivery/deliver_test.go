@@ -333,6 +333,21 @@ func TestDeliver_UndoSkipsOversizedInput(t *testing.T) {
 	}
 }
 
+// A class can have 16 tolerations of its own, and one for each of 8 reserved taints.
+func TestDeliver_UndoesEveryTolerationOfAClass(t *testing.T) {
+	form := delivery.Delivery{Form: delivery.Scheduling}
+	for count, isUndone := range map[int]bool{24: true, 25: false} {
+		tolerations := "[" + strings.Repeat(`{"key":"a"},`, count-1) + `{"key":"a"}]`
+		record := `{"class":{"tolerations":` + tolerations + `,"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[]}}},
+			"places":[{"path":["p"],"part":"tolerations"}]}`
+
+		got, _ := form.Deliver(delivery.Release{Values: jsontext.Value(`{"p":[{"key":"a"},{"key":"own"}]}`), Record: record}, nil)
+		if values := canonical(t, got.Values); (values == `{"p":[{"key":"own"}]}`) != isUndone {
+			t.Errorf("%d tolerations: got %s, want them undone: %t", count, values, isUndone)
+		}
+	}
+}
+
 func TestConfigFor_LimitsAliases(t *testing.T) {
 	text := "a: &a " + strings.Repeat("x", 16<<10) + "\nb: [" + strings.Repeat("*a,", 4000) + "*a]"
 	_, err := delivery.Config{}.For("web", map[string]string{delivery.ValuesAnnotation: text})

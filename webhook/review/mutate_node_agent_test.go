@@ -125,3 +125,12 @@ func TestNodeAgent_FailedAccessReviewDecidesNothing(t *testing.T) {
 		t.Errorf("got the error %v, want that of the review", err)
 	}
 }
+
+func TestNodeAgent_JobsAreNotAnnotated(t *testing.T) {
+	const job = `{"kind": "Job", "metadata": {"name": "scan"}, "spec": {"template": {"spec": {"hostNetwork": true}}}}`
+	c := newDaemonSetCase(t).with("standard team")
+	mutation, err := c.reviewer().MutateTemplate(t.Context(), c.owner.Namespace, "batch", []byte(job), nil, time.Time{})
+	if err != nil || len(mutation.Patch) > 0 {
+		t.Errorf("got the patch %v and the error %v", mutation.Patch, err)
+	}
+}

@@ -263,3 +263,71 @@ func TestDefaultClass_UnchangedApplyKeepsAnEarlierPreference(t *testing.T) {
 		}
 	}
 }
+
+// The record of an existing or copied Pod counts only for what cannot be seen now.
+func TestDefaultClass_EarlierRecord(t *testing.T) {
+	const (
+		preferredBefore = `{"preferred":[{"weight":100,"preference":{}}],"sources":{}}`
+		requiredBefore  = `{"classes":["general"],"sources":{"general":"default"}}`
+	)
+	for name, tt := range map[string]struct {
+		spec, pool, record string
+		stored, required   bool
+	}{
+		"a stored Pod whose volume is inside":    {mountsData, "general", preferredBefore, true, true},
+		"a copy whose volume is inside":          {mountsData, "general", preferredBefore, false, true},
+		"a stored Pod whose volume is outside":   {mountsData, "spare", requiredBefore, true, false},
+		"a stored Pod that must have had a gate": {"affinity: {}", "general", preferredBefore, true, false},
+		"the same, with a soft anti-affinity":    {"affinity: {podAntiAffinity: {}}", "general", preferredBefore, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newDefaultCase(t)
+			c.setSpec(t, tt.spec)
+			c.options.Storage = fixed.NewStorage(t, fixed.BoundClaim("data", "pool", tt.pool)...)
+			c.req.Stored, c.req.BeforeMutation = tt.stored, true
+			c.req.Pod.Metadata.Annotations = map[string]string{affinityclass.InjectedAnnotation: tt.record}
+
+			if injection := c.reviewer().Mutate(t.Context(), c.req, nil).Injection; requiresGeneral(injection) != tt.required {
+				t.Errorf("got %+v, want the default to be required: %t", injection, tt.required)
+			}
+		})
+	}
+}
+
+// The API server rejects such a Pod, but only after the mutating webhooks.
+func TestDefaultClass_EphemeralVolumeWithoutTemplate(t *testing.T) {
+	const spec = "volumes: [{name: data, ephemeral: {}}]"
+	c := newDefaultCase(t)
+	c.setSpec(t, spec)
+	fromJSON := c.reviewer().Mutate(t.Context(), c.req, nil).Injection
+	c.req.Pod.Spec.SetTies(new(fromYAML[corev1.PodSpec](t, "{"+spec+"}")))
+	fromCore := c.reviewer().Mutate(t.Context(), c.req, nil).Injection
+
+	if fromJSON == nil || toJSON(t, fromJSON) != toJSON(t, fromCore) {
+		t.Errorf("got %+v and %+v, want the same injection", fromJSON, fromCore)
+	}
+}
+
+func TestDefaultClass_PlainPodThatContradictsIt(t *testing.T) {
+	c := newDefaultCase(t)
+	c.setDefault(t, `{"nodeSelector":{"kubernetes.io/os":"windows"},"tolerations":[{"key":"general","operator":"Exists"}]}`)
+	c.setSpec(t, "nodeSelector: {kubernetes.io/os: linux}")
+	if injection := c.reviewer().Mutate(t.Context(), c.req, nil).Injection; injection == nil || len(injection.Tolerations) != 1 {
+		t.Errorf("got %+v, want only the toleration", injection)
+	}
+}
+
+func TestNewTemplate_OnlyClaimTemplatesDifferByReplica(t *testing.T) {
+	const set = `{"kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {"volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+		"template": {"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "shared-1"}}]}}}}`
+	request, err := review.NewTemplate("shop", "apps", []byte(set))
+	objects.Must(t, err)
+
+	var got []string
+	for _, mounted := range request.Pod.Spec.Claims.OfReplica(request.Template, "7") {
+		got = append(got, mounted.Claim.Name)
+	}
+	if want := []string{"shared-1", "data-db-7"}; !slices.Equal(got, want) {
+		t.Errorf("got the claims %q, want %q", got, want)
+	}
+}
