@@ -331,3 +331,13 @@ func TestNewTemplate_OnlyClaimTemplatesDifferByReplica(t *testing.T) {
 		t.Errorf("got the claims %q, want %q", got, want)
 	}
 }
+
+func TestSetTies_OnlyOtherVolumesCountAsClaims(t *testing.T) {
+	for source, want := range map[string]int{"configMap: {}": 0, "emptyDir: {}": 0, "iscsi: {}": 1} {
+		var spec review.Spec
+		spec.SetTies(new(fromYAML[corev1.PodSpec](t, "{volumes: [{name: v, "+source+"}]}")))
+		if len(spec.Claims) != want {
+			t.Errorf("%s: got %d claims, want %d", source, len(spec.Claims), want)
+		}
+	}
+}

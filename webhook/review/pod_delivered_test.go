@@ -25,6 +25,10 @@ func TestMutate_PodOfThePreviousDeliveryKeepsThatClass(t *testing.T) {
 		"the new selector": {own: onlyNew, want: onlyNew},
 		"both selectors":   {own: both, want: both},
 		"no selector":      {want: onlyNew},
+		"only the nested release has the delivery": {own: onlyOld, want: onlyOld, change: func(c *injectionCase, nested *lineage.Object) {
+			nested.Labels[lineage.LabelFluxName] = "parent"
+			c.cached["HelmRelease/parent"] = release("parent", "new")
+		}},
 		"no class before": {own: onlyOld, want: both, change: func(_ *injectionCase, release *lineage.Object) {
 			release.Annotations[policy.PreviousAnnotation] = policy.NoneBefore
 		}},
