@@ -277,7 +277,7 @@ func TestDefaultClass_EarlierRecord(t *testing.T) {
 		"a stored Pod whose volume is inside":    {mountsData, "general", preferredBefore, true, true},
 		"a copy whose volume is inside":          {mountsData, "general", preferredBefore, false, true},
 		"a stored Pod whose volume is outside":   {mountsData, "spare", requiredBefore, true, false},
-		"a stored Pod that must have had a gate": {"affinity: {}", "general", preferredBefore, true, false},
+		"a stored Pod that must have had a gate": {"affinity: {podAffinity: {}}", "general", preferredBefore, true, false},
 		"the same, with a soft anti-affinity":    {"affinity: {podAntiAffinity: {}}", "general", preferredBefore, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -26,7 +26,7 @@ func TestMutate_PodOfThePreviousDeliveryKeepsThatClass(t *testing.T) {
 		"both selectors":   {own: both, want: both},
 		"no selector":      {want: onlyNew},
 		"only the nested release has the delivery": {own: onlyOld, want: onlyOld, change: func(c *injectionCase, nested *lineage.Object) {
-			nested.Labels[lineage.LabelFluxName] = "parent"
+			nested.Labels = map[string]string{policy.ClassLabel: "new", lineage.LabelFluxName: "parent"}
 			c.cached["HelmRelease/parent"] = release("parent", "new")
 		}},
 		"no class before": {own: onlyOld, want: both, change: func(_ *injectionCase, release *lineage.Object) {
