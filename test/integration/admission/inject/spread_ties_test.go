@@ -23,30 +23,26 @@ const (
 	mountsShared = "volumes: [{name: data, persistentVolumeClaim: {claimName: shared-NAME}}]"
 )
 
-// tie is something that limits the zones of a workload's Pods. NAME stands for the workload's name.
+// tie is something that holds a workload's Pods in some zones. A rule that only keeps Pods apart is none, and leaves the
+// spread as it is. NAME stands for the workload's name.
 type tie struct {
 	podSpec, setSpec string // fields of the Pod template, and of a StatefulSet
 	needs            string // other objects
 }
 
 func ties() []tie {
-	affinity := func(field, key, app string) string {
-		return fmt.Sprintf("affinity: {%s: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: %s, labelSelector: {matchLabels: {app: %s}}}]}}", field, key, app)
+	affinity := func(key, app string) string {
+		return fmt.Sprintf("affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: %s, labelSelector: {matchLabels: {app: %s}}}]}}", key, app)
 	}
-	other := func(node string) string {
-		return "---\n{apiVersion: v1, kind: Pod, metadata: {name: other-NAME, labels: {app: other-NAME}}, spec: {nodeName: " + node + ", containers: [{name: c, image: x}]}}\n"
-	}
+	const other = "---\n{apiVersion: v1, kind: Pod, metadata: {name: other-NAME, labels: {app: other-NAME}}, spec: {nodeName: eu-1, containers: [{name: c, image: x}]}}\n"
 	var ownVolumes strings.Builder
 	for i := range 6 {
 		fmt.Fprintf(&ownVolumes, localVolume, fmt.Sprint("-", i))
 	}
 	return []tie{
 		{podSpec: "priority: 0"},
-		{podSpec: affinity("podAffinity", zone, "NAME")},
-		{podSpec: affinity("podAffinity", corev1.LabelHostname, "other-NAME"), needs: other("eu-1")},
-		{podSpec: affinity("podAntiAffinity", corev1.LabelHostname, "NAME")},
-		{podSpec: affinity("podAntiAffinity", corev1.LabelHostname, "other-NAME"), needs: other("eu-4")},
-		{podSpec: "topologySpreadConstraints: [{topologyKey: " + corev1.LabelHostname + ", maxSkew: 1, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: NAME}}}]"},
+		{podSpec: affinity(zone, "NAME")},
+		{podSpec: affinity(corev1.LabelHostname, "other-NAME"), needs: other},
 		{podSpec: mountsShared, needs: fmt.Sprintf(storageClass+localVolume+sharedClaim, "Immediate", "")},
 		{podSpec: mountsShared, needs: fmt.Sprintf(storageClass+localVolume+sharedClaim, "WaitForFirstConsumer", "")},
 		{podSpec: "priority: 0", setSpec: "volumeClaimTemplates: [{metadata: {name: data}, spec: {" + claimSpec + "NAME}}],", needs: fmt.Sprintf(storageClass, "Immediate") + ownVolumes.String()},
@@ -63,7 +59,7 @@ func ties() []tie {
 }
 
 // The zones have four nodes, one and one, so a hard spread conflicts with each of the ties.
-func TestSpread_WorkloadThatRunsWithoutSpreadRunsWithIt(t *testing.T) {
+func TestSpread_TiedWorkloadRunsWithIt(t *testing.T) {
 	t.Parallel()
 	for class, fields := range map[string]string{"ties-without": "tolerations: []", "ties-with": spreadOverZones} {
 		createRegionClass(t, class, fields)
