@@ -1,6 +1,7 @@
 package parity_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -191,6 +192,11 @@ func templateScenario() *scenario {
 	return w
 }
 
+// irregularPlurals has the resources of some kinds, which the commands look up in the chart's ownerKinds.
+var irregularPlurals = map[string]string{
+	"Elasticsearch": "elasticsearches", "EnterpriseSearch": "enterprisesearches", "Logstash": "logstashes", "Prometheus": "prometheuses", "Redis": "redis",
+}
+
 // operatorScenario puts the valid and invalid operator resources from test/testdata into a release
 // of class dc1.
 func operatorScenario(t *testing.T) *scenario {
@@ -214,7 +220,8 @@ func operatorScenario(t *testing.T) *scenario {
 				one.fields = strings.Split(list, ", ")
 			}
 			gvk := schema.FromAPIVersionAndKind(obj["apiVersion"].(string), obj["kind"].(string))
-			w.kinds = append(w.kinds, chains.Kind{GroupVersionKind: gvk, Resource: strings.ToLower(gvk.Kind) + "s"})
+			plural := cmp.Or(irregularPlurals[gvk.Kind], strings.ToLower(gvk.Kind)+"s")
+			w.kinds = append(w.kinds, chains.Kind{GroupVersionKind: gvk, Resource: plural})
 			w.cases = append(w.cases, one)
 		}
 	}

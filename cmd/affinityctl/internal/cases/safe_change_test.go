@@ -13,9 +13,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
@@ -23,6 +26,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 )
 
@@ -168,12 +172,33 @@ func (c *proposedChange) apply(t *testing.T) string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			objects[at].JSON = withNextRevision(t, objects[at].JSON, merged)
+			objects[at].JSON = withDerivedClass(t, objects[at].Object, withNextRevision(t, objects[at].JSON, merged))
 		}
 	}
 
 	items := output.MapSlice(objects, func(d manifest.Document) string { return string(d.JSON) })
 	return clitest.WriteFile(t, `{"apiVersion":"v1","kind":"List","items":[`+strings.Join(items, ",")+"]}")
+}
+
+// withDerivedClass records the new class of a HelmRelease, as admission does in the same write.
+func withDerivedClass(t *testing.T, stored *lineage.Object, merged []byte) []byte {
+	var release unstructured.Unstructured
+	if stored.GroupKind != lineage.HelmRelease || release.UnmarshalJSON(merged) != nil {
+		return merged
+	}
+	previous, next := stored.Labels[policy.ClassLabel], release.GetAnnotations()[policy.ClassAnnotation]
+	if previous == "" || next == "" || next == previous {
+		return merged
+	}
+
+	release.SetLabels(labels.Merge(release.GetLabels(), labels.Set{policy.ClassLabel: next}))
+	release.SetAnnotations(labels.Merge(release.GetAnnotations(), labels.Set{policy.PreviousAnnotation: previous}))
+	release.SetGeneration(release.GetGeneration() + 1)
+	text, err := release.MarshalJSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
 
 // withNextRevision records a new template in the status of a StatefulSet, as its controller does at once. Otherwise
