@@ -96,7 +96,7 @@ func (c *cluster) runBusyChange(s *scenario, change busyChange) {
 	c.awaitRest(s.workloads) // a victim of preemption may be in the other class
 	c.counts["preempted Pods"] += len(c.preemptions()) - preemptedBefore
 
-	c.markRepacked(s, nil, usableBefore) // keepsNodes says whether the change moves a workload
+	c.markRepacked(s, nil, usableBefore) // keepsNodes reports whether the change moves a workload
 	var stopped []string
 	for _, w := range s.workloads {
 		c.counts[allAnswers]++
