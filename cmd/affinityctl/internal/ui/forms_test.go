@@ -125,7 +125,7 @@ func TestForms_LimitTheManifestAndNotItsEncoding(t *testing.T) {
 	for _, target := range []string{"/preview", "/impact"} {
 		for size, want := range map[int]int{maxInputBytes: http.StatusOK, maxInputBytes + 1: http.StatusRequestEntityTooLarge} {
 			manifest := strings.Repeat("#", size) // each is encoded in three bytes
-			w := call(handler, http.MethodPost, target, url.Values{"manifest": {manifest}}.Encode(), nil)
+			w := submit(handler, target, url.Values{"manifest": {manifest}}.Encode())
 			if isKept := strings.Contains(w.Body.String(), manifest+"</textarea>"); w.Code != want || !isKept {
 				t.Errorf("%s with %d bytes: status %d, manifest kept: %t", target, size, w.Code, isKept)
 			}
@@ -135,7 +135,7 @@ func TestForms_LimitTheManifestAndNotItsEncoding(t *testing.T) {
 
 func TestChooseNamespace_KeepsTheForm(t *testing.T) {
 	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"access": `{"Limited":true}`}})
-	if body := call(handler, http.MethodGet, "/impact?manifest=kind:+Node", "", nil).Body.String(); !strings.Contains(body, `name="manifest" value="kind: Node"`) {
+	if body := submit(handler, "/impact", "manifest=hunter2").Body.String(); !strings.Contains(body, `name="submission"`) || strings.Contains(body, "hunter2") {
 		t.Error(body)
 	}
 }

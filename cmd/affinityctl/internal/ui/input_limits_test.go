@@ -23,7 +23,43 @@ func TestCheckInputLimits_ExpensiveQuantity(t *testing.T) {
 	}
 }
 
-// A form is limited to one MiB, but it can expand. Behind a proxy it is parsed before any permission
+func TestCheckInputLimits_AcceptsOrdinaryManifests(t *testing.T) {
+	const panel = `{"id":1,"gridPos":{"h":8,"w":12,"x":0,"y":0},"targets":[{"expr":"sum(rate(a[5m])) by (b, c)"}]},`
+	dashboard := "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a.json: '" + strings.Repeat(panel, 900<<10/len(panel)) + "'}}\n---\n"
+	const deployment = `apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  labels:
+    commit: "4e81925"
+spec:
+  selector:
+    matchLabels:
+      commit: "4e81925"
+  template:
+    spec:
+      containers:
+      - name: web
+        image: web
+        args: ["12e4567890"]
+        env:
+        - name: COMMIT
+          value: "4e819251"
+---
+`
+	for name, text := range map[string]string{
+		"a commit hash":              deployment,
+		"a commit hash in values":    `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a}, spec: {values: {tag: "4e81925"}}}`,
+		"dashboards of nearly 4 MiB": strings.Repeat(dashboard, 4),
+		"workloads of nearly 4 MiB":  strings.Repeat(deployment, maxInputBytes/len(deployment)),
+	} {
+		if err := checkInputLimits(text); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// A form is limited in size, but it can expand. Behind a proxy it is parsed before any permission
 // is checked.
 func TestInputLimits_ExpandingManifest(t *testing.T) {
 	b := fileBackend(previewSnapshot)
@@ -49,7 +85,8 @@ func TestInputLimits_ExpandingManifest(t *testing.T) {
 		{"a node", impact, node, ""},
 		{"gzip", impact, packed.String(), "the manifest: document 1"},
 		{"aliases in many documents", impact, repeated, "expands to more than"},
-		{"many values", impact, "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {podCIDRs: [a" + strings.Repeat(",a", 40_000) + "]}}", "values"},
+		{"many values", impact, "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {podCIDRs: [a" + strings.Repeat(",a", maxInputValues) + "]}}", "more than 300000 values"},
+		{"too many values to count", impact, "[a" + strings.Repeat(",a", maxEstimatedValues) + "]", "more than 300000 values"},
 		{"copies", preview, pod(""), ""},
 		{"copies of many values", preview, pod(strings.Repeat(`"a",`, 1500)), "too many to place at once"},
 		{"copies of a long one", preview, pod(`"` + strings.Repeat("a", 300<<10) + `",`), "too many to place at once"},

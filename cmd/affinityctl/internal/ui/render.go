@@ -117,22 +117,18 @@ func contentHash(content template.HTML) string {
 
 // links builds the URLs of a view. All selections are kept in the query string.
 type links struct {
-	at       *url.URL // the URL of the current request
-	access   access
-	form     url.Values // the query and the body of a POST
-	isPosted bool
+	at     *url.URL // the URL of the current request
+	access access
+	form   url.Values // the query, and the manifest that it refers to
 }
-
-// IsPosted reports whether the form was too long for the URL.
-func (l links) IsPosted() bool { return l.isPosted }
 
 // Sent reports whether the request has a field, even an empty one.
 func (l links) Sent(name string) bool { return l.form.Has(name) }
 
-// OtherFields returns the fields of the request except the namespace, for a form that must pass them on.
+// OtherFields returns the parameters of the URL except the namespace, for a form that must pass them on.
 func (l links) OtherFields() url.Values {
 	fields := url.Values{}
-	for name, values := range l.form {
+	for name, values := range l.at.Query() {
 		if name != "namespace" {
 			fields[name] = output.MapSlice(values, withoutCarriageReturns)
 		}

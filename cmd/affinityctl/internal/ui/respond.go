@@ -17,11 +17,10 @@ import (
 
 // This file writes the responses: pages, JSON and errors.
 
-// maxURLLength is a query length that common proxies accept.
-const maxURLLength = 6000
-
 // serve responds to a request for a view with JSON, an event stream or an HTML page, as its Accept header asks.
 func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
+	defer s.recoverPanic(w, r)
+
 	req := s.newViewRequest(r, v)
 	accepts := r.Header.Get("Accept")
 	wantsStream := r.Method == http.MethodGet && strings.Contains(accepts, "text/event-stream")
@@ -54,7 +53,11 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		s.writeError(w, r, statusOf(failure), failure.Error())
 		return
 	}
-	if err := checkManifestSize(req.links()); err != nil {
+	if r.Method == http.MethodPost && !wantsJSON {
+		req.redirect(w, req.storeSubmission())
+		return
+	}
+	if err := cmp.Or(req.loadSubmission(), checkManifestSize(req.links())); err != nil {
 		req.writeFormError(w, err)
 		return
 	}
@@ -69,15 +72,9 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 
-	// Turn a short POST into a GET, so that the result can be bookmarked.
-	if submitted := r.PostForm.Encode(); r.Method == http.MethodPost && len(submitted) < maxURLLength {
-		http.Redirect(w, r, r.URL.Path+"?"+submitted, http.StatusSeeOther)
-		return
-	}
-
-	// A user who may read only some namespaces must choose one. A POST is not redirected, because it would lose its form.
+	// A user who may read only some namespaces must choose one.
 	wantsAllNamespaces := v.namespaced && req.namespace() == ""
-	if req.access.Limited && wantsAllNamespaces && r.Method == http.MethodGet {
+	if req.access.Limited && wantsAllNamespaces {
 		req.chooseNamespace(w)
 		return
 	}
@@ -116,7 +113,6 @@ type frame struct {
 	Sum           string        // hash of Content, to detect changes
 	Live          bool          // an event stream refreshes the Content, or at least reports a lost cluster
 	Retry         bool          // the page shows an error that may pass, and repeats its request until then
-	IsPosted      bool          // that request is a POST
 	Form, Content template.HTML // already rendered and escaped
 }
 
@@ -140,15 +136,14 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 	}
 
 	return frame{
-		Title:    title,
-		Of:       req.Subject,
-		At:       req.at.Format(time.TimeOnly),
-		Views:    menuItems(req.URL.Path, namespace, req.access),
-		Sum:      contentHash(body),
-		Live:     !req.Static,
-		IsPosted: req.Method == http.MethodPost,
-		Form:     form,
-		Content:  body,
+		Title:   title,
+		Of:      req.Subject,
+		At:      req.at.Format(time.TimeOnly),
+		Views:   menuItems(req.URL.Path, namespace, req.access),
+		Sum:     contentHash(body),
+		Live:    !req.Static,
+		Form:    form,
+		Content: body,
 	}
 }
 
@@ -208,7 +203,7 @@ func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 	if req.access.Home != "" {
 		at := *req.URL
 		at.Path = at.EscapedPath() // With copies the path into the URL without escaping it
-		http.Redirect(w, req.Request, links{at: &at}.With("namespace", req.access.Home), http.StatusSeeOther)
+		req.redirect(w, links{at: &at}.With("namespace", req.access.Home))
 		return
 	}
 
@@ -218,6 +213,17 @@ func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 		return
 	}
 	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, "", req.access), Content: body})
+}
+
+// redirect sends the browser to another page of the UI.
+func (req *viewRequest) redirect(w http.ResponseWriter, target string) {
+	http.Redirect(w, req.Request, req.Root+target, http.StatusSeeOther)
+}
+
+// underRoot moves the links of rendered HTML under the root path. Users' text cannot match, because the templates
+// escape its quotation marks.
+func underRoot(root, html string) string {
+	return strings.NewReplacer(` href="/`, ` href="`+root+"/", ` src="/`, ` src="`+root+"/", ` action="/`, ` action="`+root+"/").Replace(html)
 }
 
 // writeJSON responds with the same JSON that the command prints with -o json.
@@ -292,5 +298,5 @@ func (s *server) write(w http.ResponseWriter, status int, f frame) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, output.Visible(text.String())) // fails only if the browser has disconnected
+	_, _ = io.WriteString(w, underRoot(s.Root, output.Visible(text.String()))) // fails only if the browser has disconnected
 }

@@ -12,17 +12,19 @@ import (
 	"strings"
 )
 
-// guard is the middleware that authenticates requests, rejects cross-origin requests, sets security
-// headers and recovers from panics.
+// guard is the middleware that authenticates requests, rejects cross-origin requests and sets security headers.
 type guard struct {
 	Config
-	page      *server // writes the error pages
+	page      *server // writes the error pages; it has no Root, which they must not reveal
 	next      http.Handler
 	quotaKeys *lruCache[string] // by token hash, the key under which that user's requests are limited
 }
 
 // maxCachedTokens limits the size of guard.quotaKeys.
 const maxCachedTokens = 4096
+
+// cookieName is the name of the cookie that holds Config.Token.
+const cookieName = "affinityctl"
 
 // userKey is the context key of the authenticated User.
 type userKey struct{}
@@ -45,7 +47,6 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range securityHeaders {
 		w.Header().Set(name, value)
 	}
-	defer g.recoverPanic(w, r)
 
 	if status, why := g.checkOrigin(r); why != "" {
 		g.page.writeError(w, r, status, why)
@@ -60,7 +61,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // recoverPanic turns a panic into an error page. It must be deferred directly.
-func (g *guard) recoverPanic(w http.ResponseWriter, r *http.Request) {
+func (s *server) recoverPanic(w http.ResponseWriter, r *http.Request) {
 	panicValue := recover()
 	if panicValue == nil {
 		return
@@ -70,8 +71,8 @@ func (g *guard) recoverPanic(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, panicValue))
-	g.page.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
+	s.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, panicValue))
+	s.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
 }
 
 // checkOrigin returns a status and a message if a request has an unexpected Host header, as in DNS
@@ -103,17 +104,14 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool
 		return user, err == nil
 	}
 
-	// Cookies are shared between ports, so the name includes the port.
-	port := r.Host[strings.LastIndex(r.Host, ":")+1:]
-	cookieName := "affinityctl-" + port
-
 	// The first request has the token in its URL. Move it into a cookie, and redirect to the URL without it.
 	query := r.URL.Query()
 	if given := query.Get("token"); given != "" && g.matchesToken(given) {
-		http.SetCookie(w, &http.Cookie{Name: cookieName, Value: given, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
+		http.SetCookie(w, &http.Cookie{Name: cookieName, Value: given, Path: g.Root + "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
 		query.Del("token")
-		target := url.URL{Path: "/" + strings.TrimLeft(r.URL.Path, "/"), RawQuery: query.Encode()} // "//" would name another host
-		http.Redirect(w, r, target.String(), http.StatusSeeOther)
+		page := strings.TrimLeft(strings.TrimPrefix(r.URL.Path, g.Root), "/") // "//" would name another host
+		target := url.URL{Path: g.Root + "/" + page, RawQuery: query.Encode()}
+		http.Redirect(w, r, target.String(), http.StatusTemporaryRedirect) // keeps the body of a POST
 		return User{}, false
 	}
 

@@ -59,6 +59,9 @@ type Config struct {
 	// Token is the access token that a browser must present. If it is empty, the UI is behind a
 	// proxy and each request must carry its user's bearer token.
 	Token string
+	// Root is the path under which the pages are served, without a final slash. With a Token, it must be secret.
+	// Browsers send a cookie to every port of a host, so only the cookie's path keeps it from other local servers.
+	Root string
 	// Hosts are the accepted Host headers, including the port. If it is empty, any host is accepted.
 	Hosts []string
 	// LogError reports an internal error to the person who runs the UI.
@@ -74,11 +77,13 @@ type server struct {
 	results  *resultCache
 	streams  *limiter // counts event streams, each of which has its own watches
 	requests *limiter // counts other requests, each of which holds a form and a rendered page
+
+	submissions *lruCache[string] // manifests, by submissionKey
 }
 
 // New returns the handler of the web UI.
 func New(config Config) http.Handler {
-	p := &server{Config: config, results: newResultCache(config), streams: newLimiter(), requests: newLimiter()}
+	p := &server{Config: config, results: newResultCache(config), streams: newLimiter(), requests: newLimiter(), submissions: newLRUCache[string](maxSubmissions)}
 
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
@@ -92,7 +97,10 @@ func New(config Config) http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		p.writeError(w, r, http.StatusNotFound, "Page not found. Choose a view from the menu.")
 	})
-	return &guard{Config: config, page: p, next: mux, quotaKeys: newLRUCache[string](maxCachedTokens)}
+
+	errorPages := *p
+	errorPages.Root = ""
+	return &guard{Config: config, page: &errorPages, next: http.StripPrefix(config.Root, mux), quotaKeys: newLRUCache[string](maxCachedTokens)}
 }
 
 // Prefetch starts the query of the start page, so that its result is cached when the browser opens.

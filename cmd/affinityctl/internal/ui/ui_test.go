@@ -130,7 +130,7 @@ func call(handler http.Handler, method, target, body string, change func(*http.R
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	r.Host = host
 	r.Header.Set("Accept", "text/html")
-	r.AddCookie(&http.Cookie{Name: "affinityctl-8005", Value: token})
+	r.AddCookie(&http.Cookie{Name: "affinityctl", Value: token})
 	if method == http.MethodPost {
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
@@ -140,6 +140,12 @@ func call(handler http.Handler, method, target, body string, change func(*http.R
 	w := httptest.NewRecorder()
 	handler.ServeHTTP(w, r)
 	return w
+}
+
+// submit posts a form and follows the redirect, as a browser does.
+func submit(handler http.Handler, target, form string) *httptest.ResponseRecorder {
+	page := call(handler, http.MethodPost, target, form, nil).Header().Get("Location")
+	return call(handler, http.MethodGet, page, "", nil)
 }
 
 const twoNodes = `{"nodes":[{"name":"a","ready":"True","schedulable":true,"taints":[],"addresses":["10.0.0.1"],"classes":["dc1"],"labels":{"topology.kubernetes.io/zone":"z"},
@@ -161,7 +167,7 @@ func TestGuard_RejectsUnauthorizedRequests(t *testing.T) {
 		{"an old token", "GET", "/nodes?token=the-tokem", without, 401, "token is missing or wrong"},
 		{"an old cookie", "GET", "/nodes", func(r *http.Request) {
 			without(r)
-			r.AddCookie(&http.Cookie{Name: "affinityctl-8005", Value: "of-yesterday"})
+			r.AddCookie(&http.Cookie{Name: "affinityctl", Value: "of-yesterday"})
 		}, 401, "token is missing or wrong"},
 		{"a file outside", "GET", "/assets/../page.go", nil, 0, ""},
 		{"a file outside, escaped", "GET", "/assets/%2e%2e/page.go", nil, 404, ""},
@@ -183,7 +189,7 @@ func TestGuard_RejectsUnauthorizedRequests(t *testing.T) {
 func TestGuard_ExchangesTokenForCookie(t *testing.T) {
 	w := call(newTestHandler(t, &fakeBackend{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
 	cookie := w.Header().Get("Set-Cookie")
-	if w.Code != 303 || w.Header().Get("Location") != "/nodes?class=dc1" || !strings.Contains(cookie, "HttpOnly") || !strings.Contains(cookie, "SameSite=Lax") {
+	if w.Code != 307 || w.Header().Get("Location") != "/nodes?class=dc1" || !strings.Contains(cookie, "HttpOnly") || !strings.Contains(cookie, "SameSite=Lax") {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
 	if w := call(newTestHandler(t, &fakeBackend{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
@@ -235,7 +241,7 @@ func TestViews_ShowBackendErrors(t *testing.T) {
 
 func TestServer_RejectsLargeForm(t *testing.T) {
 	source := &fakeBackend{}
-	w := call(newTestHandler(t, source), "POST", "/preview", "manifest="+strings.Repeat("a", 10<<20), nil)
+	w := submit(newTestHandler(t, source), "/preview", "manifest="+strings.Repeat("a", 10<<20))
 	if w.Code != http.StatusRequestEntityTooLarge || len(source.asked) > 0 {
 		t.Errorf("%d, asked %q", w.Code, source.asked)
 	}
@@ -344,7 +350,7 @@ func TestViews_RedisplaySubmittedManifest(t *testing.T) {
 
 func TestForms_KeepInputAfterError(t *testing.T) {
 	handler := newTestHandler(t, &fakeBackend{}) // every command fails
-	long := strings.Repeat("a", maxURLLength)
+	long := strings.Repeat("a", maxInputBytes+1)
 	for _, tt := range []struct {
 		method, path, form string
 		want               []string
@@ -368,6 +374,9 @@ func TestForms_KeepInputAfterError(t *testing.T) {
 			target, body = tt.path, tt.form
 		}
 		w := call(handler, tt.method, target, body, nil)
+		if tt.method == http.MethodPost {
+			w = call(handler, http.MethodGet, w.Header().Get("Location"), "", nil)
+		}
 		for _, want := range append(tt.want, `role="alert"`) {
 			if w.Code < http.StatusBadRequest || !strings.Contains(w.Body.String(), want) {
 				t.Errorf("%.60s: status %d, and the page lacks %.40s", target, w.Code, want)

@@ -57,7 +57,7 @@ func (req *viewRequest) readAccess() {
 }
 
 func (req *viewRequest) links() links {
-	return links{at: req.URL, access: req.access, form: req.Form, isPosted: req.Method == http.MethodPost}
+	return links{at: req.URL, access: req.access, form: req.Form}
 }
 
 // search returns a function that reports whether a name contains the search parameter, ignoring case.

@@ -4,7 +4,7 @@ package ui
 // renders the report.
 type view struct {
 	path     string // pattern of http.ServeMux
-	posts    bool   // also accept POST, for forms that are too long for a URL
+	posts    bool   // also accept POST, for a form with a manifest
 	menu     string // label in the menu; empty if the view is only linked from others
 	title    string
 	template string   // name of the template; NAME-form is the part that live updates do not replace

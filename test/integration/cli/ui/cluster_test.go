@@ -90,7 +90,7 @@ func measureLiveUpdate(t testing.TB, tab context.Context, p *platform.Platform) 
 	if err := p.Client.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "added"}}); err != nil {
 		t.Fatal(err)
 	}
-	harness.Holds(t, "the new node is shown", func() bool { return evaluate[bool](t, tab, `!!document.querySelector('a[href="/nodes/added"]')`) })
+	harness.Holds(t, "the new node is shown", func() bool { return evaluate[bool](t, tab, `!!document.querySelector('a[href$="/nodes/added"]')`) })
 	return time.Since(before)
 }
 

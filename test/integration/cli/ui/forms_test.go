@@ -17,7 +17,7 @@ func TestImpact_AnswersWhatWasEntered(t *testing.T) {
 	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0], "status of 400")
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/?namespace=analytics"))
-	follow(t, tab, `nav a[href^="/impact"]`)
+	follow(t, tab, `nav a[href*="/impact"]`)
 	if left := valueOf(t, tab, "#manifest-form [name=namespace]"); left != "" {
 		t.Errorf("the namespace %q of the overview would limit a manifest", left)
 	}
@@ -88,7 +88,7 @@ func TestImpact_KeepsTheManifest(t *testing.T) {
 	fill(t, tab, "#manifest-form [name=namespace]", "analytics")
 	follow(t, tab, manifestFormButton)
 	assertShows(t, tab, "the first page", "Effect on namespace analytics only of applying Deployment app0,", "Page 1 of 2")
-	follow(t, tab, `.pages button[value="2"]`)
+	follow(t, tab, `.pages a[rel=next]`)
 	assertShows(t, tab, "the second page", "Page 2 of 2", "Deployment analytics/app")
 	if valueOf(t, tab, "[name=manifest]") != manifest.String() {
 		t.Error("the manifest was lost")

@@ -45,7 +45,7 @@ func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 	logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))
 	evaluate[bool](t, tab, `document.querySelector("select[name=namespace]").value = "analytics", true`)
 	follow(t, tab, "form.filter button")
-	follow(t, tab, `nav a[href^="/applications"]`)
+	follow(t, tab, `nav a[href*="/applications"]`)
 	assertShows(t, tab, "the picked namespace", "analytics/crawler", "analytics/notebook")
 	assertOmits(t, tab, "the picked namespace", "tenant-acme/reports")
 	evaluate[bool](t, tab, `document.querySelector("[name=search]").value = "CRAWL", true`)
@@ -79,7 +79,7 @@ func TestViews_WorkWithoutJavaScript(t *testing.T) {
 		return err
 	}))
 	logIn(t, tab, at)
-	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS(`a[href="/nodes/fra1-b"]`))); err != nil {
+	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS(`a[href$="/nodes/fra1-b"]`))); err != nil {
 		t.Fatal(err)
 	}
 	text, err := chromedp.Run(tab, chromedp.Text(chromedp.CSS("main")))

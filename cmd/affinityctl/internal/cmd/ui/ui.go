@@ -74,12 +74,13 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 		// The UI has the user's credentials, so only a browser that has this URL may use it.
 		_, port, _ := net.SplitHostPort(address)
 		config.Token = rand.Text()
+		config.Root = "/" + strings.ToLower(rand.Text())
 		config.Hosts = []string{address, "localhost:" + port}
 		query := "token=" + config.Token
 		if config.Namespace != "" {
 			query += "&namespace=" + url.QueryEscape(config.Namespace)
 		}
-		banner = fmt.Sprintf("Open the web UI at\n  http://%s/?%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, query)
+		banner = fmt.Sprintf("Open the web UI at\n  http://%s%s/?%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, config.Root, query)
 	}
 
 	handler := ui.New(config)

@@ -177,7 +177,11 @@ func TestUI_FindingLinksToWorkload(t *testing.T) {
 			t.Errorf("%s: no finding has a link", snapshot)
 		}
 		for _, link := range links {
-			if page := fetchView(t, at, html.UnescapeString(link[1])); !strings.Contains(page, "<h1>"+link[2]) {
+			root, view, _ := strings.Cut(strings.TrimPrefix(html.UnescapeString(link[1]), "/"), "/")
+			if !strings.Contains(at, "/"+root+"/?") {
+				t.Errorf("%s is not under the path of %s", link[1], at)
+			}
+			if page := fetchView(t, at, "/"+view); !strings.Contains(page, "<h1>"+link[2]) {
 				t.Errorf("%s is not the page of a %s: %s", link[1], link[2], page)
 			}
 		}

@@ -82,14 +82,12 @@ const startListening = () => {
 // retry repeats the request of a page that shows an error, until the error has passed.
 let isEdited = false;
 document.addEventListener("input", () => { isEdited = true; });
-const postedForm = "posted" in view.dataset && document.getElementById("manifest-form");
-const request = {headers: {Accept: "text/html"}, ...postedForm && {method: "POST", body: new URLSearchParams(new FormData(postedForm))}};
 const retry = async () => {
-  const text = document.hidden ? "" : await fetch(location.href, request).then(response => response.text()).catch(() => "");
+  const text = document.hidden ? "" : await fetch(location.href, {headers: {Accept: "text/html"}}).then(response => response.text()).catch(() => "");
   const fresh = new DOMParser().parseFromString(text, "text/html").getElementById("live");
   if (!fresh || "retry" in fresh.dataset) {
     setTimeout(retry, retryMillis);
-  } else if (!isEdited && !postedForm) {
+  } else if (!isEdited) {
     location.reload(); // also restores the options of the form
   } else {
     replaceView({sum: fresh.dataset.sum, html: fresh.innerHTML});
