@@ -44,8 +44,7 @@ func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, erro
 
 // Documents is like Items, but passes each object as a manifest.Document.
 func Documents(ctx context.Context, config *rest.Config, resource Resource, namespace string, visit func(*manifest.Document) error) error {
-	_, err := Items(ctx, config, resource, namespace, resource.decodeFor(visit))
-	return err
+	return Items(ctx, config, resource, namespace, resource.decodeFor(visit))
 }
 
 // decodeFor adapts a visitor of documents to the JSON objects that the API server returns.
@@ -61,11 +60,11 @@ func (r Resource) decodeFor(visit func(*manifest.Document) error) func([]byte) e
 
 // Items calls visit with the JSON of each object of a resource, in one namespace or in all if it is
 // "". It skips finished Pods. Objects are streamed one at a time, and text is valid only until
-// visit returns. Items returns the resourceVersion of the list.
-func Items(ctx context.Context, config *rest.Config, resource Resource, namespace string, visit func(text []byte) error) (string, error) {
+// visit returns.
+func Items(ctx context.Context, config *rest.Config, resource Resource, namespace string, visit func(text []byte) error) error {
 	reader, err := newRESTClient(config, resource.GroupVersion())
 	if err != nil {
-		return "", err
+		return err
 	}
 
 	continueToken := ""
@@ -76,11 +75,11 @@ func Items(ctx context.Context, config *rest.Config, resource Resource, namespac
 			Param("continue", continueToken)
 		page, err := readPage(ctx, request, visit)
 		if err != nil {
-			return "", fmt.Errorf("list %s: %w", resource.Resource, err)
+			return fmt.Errorf("list %s: %w", resource.Resource, err)
 		}
 
 		if page.Continue == "" {
-			return page.ResourceVersion, nil
+			return nil
 		}
 		continueToken = page.Continue
 	}

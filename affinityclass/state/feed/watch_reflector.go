@@ -24,7 +24,7 @@ import (
 // cluster does not serve it.
 
 // retryInterval is how often a kind that is not served is checked again, so that installing a CRD
-// needs no restart. It is also the minimum delay before a failed watch is retried (retryWatch).
+// needs no restart.
 const retryInterval = 2 * time.Second
 
 // maxAbsentInterval is the longest wait between two checks for an optional kind. Most clusters never

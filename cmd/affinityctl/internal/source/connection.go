@@ -18,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source/listcache"
 )
 
 // This file configures all requests to the API server, and sends the first one of each command.
@@ -35,11 +36,35 @@ func (s *Source) configureClient(config *rest.Config) *rest.Config {
 	if *s.Timeout == "" {
 		config.Timeout = DefaultRequestTimeout
 	}
+	if s.lists != nil {
+		s.lists.Intercept(config)
+	}
 
 	config.Wrap(feed.DepthLimitTransport)
 	progress := output.NewProgress(s.Stderr)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return progressTransport{next, progress} })
 	return config
+}
+
+// CacheLists makes all clients of s take their lists from a cache. Sources with the same user share them, so user
+// must identify the credentials of s. Call it before Connect.
+func (s *Source) CacheLists(cache *listcache.Cache, user string) error {
+	config, err := s.Fork().ToRESTConfig()
+	if err == nil {
+		s.lists, err = cache.NewReader(user, config)
+	}
+	if err != nil {
+		return exit.Unavailable(err)
+	}
+	return nil
+}
+
+// ListVersion describes the lists that s has taken from the cache so far. Without a cache, they have the present time.
+func (s *Source) ListVersion() listcache.Version {
+	if s.lists == nil {
+		return listcache.Version{At: time.Now()}
+	}
+	return s.lists.Version()
 }
 
 // progressTransport shows each request on the progress line until its response begins.

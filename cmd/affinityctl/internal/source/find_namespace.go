@@ -39,7 +39,7 @@ func (s *Source) FindNamespace(ctx context.Context, ref ObjectRef) (string, erro
 	found = slices.Compact(found)
 	switch {
 	case len(found) == 0:
-		return "", exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in any namespace", ref)}
+		return "", exit.Error{Code: exit.CodeNegative, Err: NotFound(ref.String(), "%s not found in any namespace", ref)}
 	case len(found) > 1:
 		return "", fmt.Errorf("%s exists in namespaces %s: select one with -n", ref, output.JoinShort(found))
 	}

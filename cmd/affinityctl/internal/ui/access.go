@@ -13,11 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	authentication "k8s.io/client-go/kubernetes/typed/authentication/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -66,9 +64,7 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if err != nil {
 		return nil, err
 	}
-	listPods := func(namespace string) error {
-		return cluster.Reader.List(ctx, feed.Metadata(corev1.SchemeGroupVersion.WithKind("Pod")), client.InNamespace(namespace), client.Limit(1))
-	}
+	listPods := func(namespace string) error { return cluster.TryList(ctx, state.Pod, namespace) }
 	// A user who may list the Namespaces, and the Pods of all namespaces, is assumed to have access to everything.
 	mayListNamespaces := !apierrors.IsForbidden(source.UnreadError(st, state.Namespace))
 	if mayListNamespaces && !apierrors.IsForbidden(listPods(metav1.NamespaceAll)) {

@@ -307,7 +307,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 	// Narrow found, which is a copy of the cached report, to the workloads that the page shows.
 	if selected := req.FormValue("workload"); selected != "" {
 		if !v.selectWorkload(found.Workloads, selected) {
-			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace)}
+			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace), missing: selected}
 		}
 		found.Workloads = []workloads.Workload{*v.Workload}
 	}

@@ -22,23 +22,18 @@ type cachedScan struct {
 	mu       sync.Mutex         // held by the command that runs or uses the scan
 	scan     *source.SharedScan // nil until a scan has succeeded
 	settings *settings.Settings // that the scan has used
-	period
+	freshness
 }
-
-// period is the time during which a command or a scan ran.
-type period struct{ began, ended time.Time }
-
-func (p period) took() time.Duration { return p.ended.Sub(p.began) }
 
 // scanLease implements source.ScanCache for one command. The command must call release when it ends.
 type scanLease struct {
-	cache    *lruCache[*cachedScan]
-	user     User
-	settings *settings.Settings // the present ones
-	isFresh  func(period) bool  // nil if no earlier scan will do
+	cache   *lruCache[*cachedScan]
+	user    User
+	source  *source.Source       // of the command
+	isFresh func(freshness) bool // nil if no earlier scan will do
 
 	held   *cachedScan
-	reused period // of the earlier scan that was last returned; zero if the command has scanned itself
+	reused *freshness // of the earlier scan that was last returned; nil if the command has scanned itself
 }
 
 func (l *scanLease) key(namespace string) digest {
@@ -58,13 +53,13 @@ func (l *scanLease) Find(namespace string) *source.SharedScan {
 func (l *scanLease) take(entry *cachedScan) *source.SharedScan {
 	l.release()
 	entry.mu.Lock()
-	l.held, l.reused = entry, period{}
+	l.held, l.reused = entry, nil
 
-	isUsable := entry.scan != nil && l.isFresh != nil && l.isFresh(entry.period) && reflect.DeepEqual(entry.settings, l.settings)
+	isUsable := entry.scan != nil && l.isFresh != nil && l.isFresh(entry.freshness) && reflect.DeepEqual(entry.settings, l.source.Settings)
 	if !isUsable {
 		return nil
 	}
-	l.reused = entry.period
+	l.reused = new(entry.freshness)
 	return entry.scan
 }
 
@@ -87,10 +82,10 @@ func (l *scanLease) FindOrRun(ctx context.Context, namespace string, run func(co
 	entry.scan = nil // frees its memory for the next one
 	began := time.Now()
 	scan, err := run(scanContext)
-	entry.scan, entry.settings, entry.period = scan, l.settings, period{began, time.Now()}
+	entry.scan, entry.settings, entry.freshness = scan, l.source.Settings, freshness{began, time.Now(), l.source.ListVersion()}
 
-	if l.user.isProxied() { // no request can use it after maxResultAge, and the user may never return
-		time.AfterFunc(maxResultAge, entry.expire)
+	if len(l.source.Files) == 0 { // the scan of a cluster becomes too old for any page
+		time.AfterFunc(maxPageAge, entry.expire)
 	}
 	return scan, err
 }
@@ -107,7 +102,7 @@ func (c *cachedScan) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if time.Since(c.ended) >= maxResultAge {
+	if time.Since(c.ended) >= maxPageAge {
 		c.scan = nil
 	}
 }

@@ -12,6 +12,8 @@ type httpError struct {
 	why    string
 	// forbidden is the resource that the user may not read, if that is the cause.
 	forbidden string
+	// missing is the object that does not exist, if that is the cause.
+	missing string
 }
 
 func (f *httpError) Error() string { return f.why }

@@ -2,14 +2,11 @@ package ui
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
 // blockingBackend blocks the commands of the user "greedy" until they time out.
@@ -29,7 +26,7 @@ func TestLimiter_SlowUserDoesNotBlockOthers(t *testing.T) {
 		leave()
 		var err error
 		for i := range 100 {
-			_, err = a.get(gone, User{"greedy", "greedy"}, query{Request: Request{Command: "preview", Stdin: strconv.Itoa(i)}}, time.Time{})
+			_, err = a.get(gone, User{"greedy", "greedy"}, query{Request: Request{Command: "preview", Stdin: strconv.Itoa(i)}})
 			synctest.Wait()
 		}
 		if statusOf(err) != http.StatusTooManyRequests {
@@ -37,62 +34,14 @@ func TestLimiter_SlowUserDoesNotBlockOthers(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := a.get(ctx, User{"other", "other"}, query{Request: Request{Command: "nodes"}}, time.Time{}); err != nil {
+		if _, err := a.get(ctx, User{"other", "other"}, query{Request: Request{Command: "nodes"}}); err != nil {
 			t.Errorf("another user's request failed: %v", err)
 		}
 		time.Sleep(time.Hour) // let the commands time out
 	})
 }
 
-// revokingBackend takes ten seconds per command, and forbids all but the first.
-type revokingBackend struct {
-	Backend
-	asked int
-}
-
-func (w *revokingBackend) Run(context.Context, User, Request) Result {
-	time.Sleep(10 * time.Second)
-	w.asked++
-	if w.asked > 1 {
-		return Result{Error: "forbidden", Code: exit.CodeUnavailable}
-	}
-	return Result{Report: report("{}")}
-}
-
-func TestResultCache_NoticesRevokedPermission(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := newResultCache(Config{Backend: &revokingBackend{}})
-		for after, allowed := range []bool{true, true, false} {
-			one, err := a.get(t.Context(), User{"jane", "jane"}, query{Request: Request{Command: "nodes"}}, time.Time{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			var f *httpError
-			if _, err := one.filteredReport(query{}); errors.As(err, &f) == allowed {
-				t.Errorf("after %d looks: %v", after, err)
-			}
-			time.Sleep(20 * time.Second)
-		}
-	})
-}
-
-func TestResultCache_LiveViewReusesResult(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		source := &revokingBackend{}
-		a := newResultCache(Config{Backend: source})
-		for look, want := range []int{1, 1, 2} { // the result is 0, 25 and 50 seconds old
-			if _, err := a.get(t.Context(), User{}, query{Request: Request{Command: "nodes"}, live: true}, time.Time{}); err != nil {
-				t.Fatal(err)
-			}
-			time.Sleep(25 * time.Second)
-			if synctest.Wait(); source.asked != want {
-				t.Errorf("after request %d the command ran %d times, want %d", look, source.asked, want)
-			}
-		}
-	})
-}
-
-// Each event stream holds cluster-wide watches.
+// Each event stream repeats its commands.
 func TestServer_LimitsStreamsPerUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handler := New(Config{Backend: &fakeBackend{says: map[string]string{"tenants": "{}"}}, LogError: func(string) {}})

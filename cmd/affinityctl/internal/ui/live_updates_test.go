@@ -1,178 +1,133 @@
 package ui
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
-	"net/http/httptest"
-	"slices"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// watchedBackend is a fakeBackend whose watch notifications the test controls.
-type watchedBackend struct {
-	*fakeBackend
-	changes chan error
-}
-
-func (c *watchedBackend) Watch(ctx context.Context, _ User, _ []string, changed func(time.Time, error)) {
-	for {
-		select {
-		case err := <-c.changes:
-			changed(time.Now(), err)
-		case <-ctx.Done():
-			return
+// parseUpdate returns the update in a line of an event stream, or false if the line has none.
+func parseUpdate(t *testing.T, line string) (u update, found bool) {
+	text, found := strings.CutPrefix(line, "data: ")
+	if found {
+		if err := json.Unmarshal([]byte(text), &u); err != nil {
+			t.Error(err)
 		}
 	}
+	return u, found
 }
 
-// openStream opens the event stream of /nodes, and returns a function that reads the next update.
-func openStream(t *testing.T, source Backend) func() update {
-	t.Helper()
-	server := httptest.NewServer(New(Config{Backend: source, LogError: func(string) {}}))
-	t.Cleanup(server.Close)
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+"/nodes", http.NoBody)
-	if err != nil {
-		t.Fatal(err)
+// keepOpen returns the updates that a page receives while it is open for a duration.
+func keepOpen(t *testing.T, handler http.Handler, target string, duration time.Duration) (updates []update) {
+	ctx, stop := context.WithTimeout(t.Context(), duration)
+	defer stop()
+	w := call(handler, http.MethodGet, target, "", func(r *http.Request) {
+		*r = *r.WithContext(ctx)
+		r.Header.Set("Accept", "text/event-stream")
+	})
+	for line := range strings.Lines(w.Body.String()) {
+		if u, found := parseUpdate(t, line); found {
+			updates = append(updates, u)
+		}
 	}
-	request.Header.Set("Accept", "text/event-stream")
-	request.Header.Set("Authorization", "Bearer jane")
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
+	return updates
+}
+
+func newLiveHandler(backend Backend) http.Handler {
+	return New(Config{Backend: backend, Token: token, LogError: func(string) {}})
+}
+
+// scriptedBackend is a fakeBackend whose command "nodes" calls a function with the number of the run.
+type scriptedBackend struct {
+	fakeBackend
+	runs  atomic.Int32
+	nodes func(run int32, normal Result) Result
+}
+
+func newScriptedBackend(nodes func(run int32, normal Result) Result) *scriptedBackend {
+	return &scriptedBackend{fakeBackend: fakeBackend{says: map[string]string{"access": "{}", "nodes": twoNodes}}, nodes: nodes}
+}
+
+func (s *scriptedBackend) Run(ctx context.Context, user User, request Request) Result {
+	result := s.fakeBackend.Run(ctx, user, request)
+	if request.Command != "nodes" {
+		return result
 	}
-	t.Cleanup(func() { _ = response.Body.Close() })
-	lines := bufio.NewScanner(response.Body)
-	lines.Buffer(nil, 1<<20)
-	return func() (got update) {
-		for lines.Scan() {
-			if text, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
-				if err := json.Unmarshal([]byte(text), &got); err != nil {
-					t.Fatal(err)
-				}
-				return got
+	return s.nodes(s.runs.Add(1), result)
+}
+
+// A report can change although no object does, for example when a Lease expires.
+func TestStream_RefreshesPredictionsOnAQuietCluster(t *testing.T) {
+	for target, command := range map[string]string{"/": "status", "/preview?manifest=a": "preview", "/impact?manifest=a": "impact", "/drain?node=a": "drain"} {
+		synctest.Test(t, func(t *testing.T) {
+			backend := &fakeBackend{says: map[string]string{"access": "{}", "nodes": twoNodes, command: "{}"}}
+			updates := keepOpen(t, newLiveHandler(backend), target, 3*quietPause+time.Second)
+
+			runs := strings.Count(strings.Join(backend.asked, "\n"), command+" ")
+			if len(updates) != 4 || runs != 4 {
+				t.Fatalf("%s: %d updates and %d runs", target, len(updates), runs)
 			}
-		}
-		t.Fatalf("the stream ended: %v", lines.Err())
-		return got
-	}
-}
-
-// churningBackend reports several changes during the first command of its view.
-type churningBackend struct {
-	*watchedBackend
-	once sync.Once
-}
-
-func (r *churningBackend) Run(ctx context.Context, user User, request Request) Result {
-	if request.Command == "nodes" {
-		r.once.Do(func() {
-			for range 5 {
-				r.changes <- nil
+			if first, last := updates[0], updates[3]; first.HTML == "" || last.HTML != "" || last.At == first.At || last.Lost != "" {
+				t.Errorf("%s: the first update is %+v, and the last %+v", target, first, last)
 			}
 		})
 	}
-	return r.watchedBackend.Run(ctx, user, request)
 }
 
-func TestStream_ChangesDuringFirstQuery(t *testing.T) {
-	next := openStream(t, &churningBackend{watchedBackend: &watchedBackend{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
-	if got := next(); !strings.Contains(got.HTML, ">a</a>") {
-		t.Errorf("%+v", got)
-	}
-}
-
-func TestStream_ReportsChangeAndWatchFailure(t *testing.T) {
-	source := &watchedBackend{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
-	next := openStream(t, source)
-	if got := next(); !strings.Contains(got.HTML, ">a</a>") {
-		t.Errorf("at first: %+v", got)
-	}
-	source.mu.Lock()
-	source.says["nodes"] = strings.ReplaceAll(twoNodes, `"name":"a"`, `"name":"newcomer"`)
-	source.mu.Unlock()
-	source.changes <- nil
-	if got := next(); !strings.Contains(got.HTML, "newcomer") {
-		t.Errorf("after a change: %+v", got)
-	}
-	source.changes <- errors.New("the cluster is unavailable")
-	if got := next(); got.Lost != "the cluster is unavailable" || got.HTML != "" {
-		t.Errorf("after a loss: %+v", got)
-	}
-}
-
-// hourOldRequest returns a request for /nodes that was rendered an hour ago, with a backend that
-// fails.
-func hourOldRequest(ctx context.Context, lost error) (*viewRequest, *watchSignal) {
-	page, signal := &server{results: newResultCache(Config{Backend: &fakeBackend{}})}, &watchSignal{pending: make(chan struct{}, 1)}
-	nodesView := &views[slices.IndexFunc(views, func(v view) bool { return v.path == "/nodes" })]
-	req := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), nodesView)
-	req.at = req.at.Add(-time.Hour)
-	signal.notify(time.Now(), lost)
-	return req, signal
-}
-
-func TestRefresh_FailureKeepsTimestamp(t *testing.T) {
-	req, signal := hourOldRequest(t.Context(), nil)
-	want := update{At: req.at.Format(time.TimeOnly), Lost: "the cluster is unavailable"}
-	for range 2 {
-		if got := req.refresh(signal, time.Time{}); got != want {
-			t.Errorf("%+v, want %+v", got, want)
-		}
-	}
-}
-
-func TestRefresh_WatchFailureSkipsCooldown(t *testing.T) {
+func TestStream_PagesShareTheRunsOfASlowCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		req, signal := hourOldRequest(t.Context(), errors.New("lost"))
-		req.took = time.Hour
-		began := time.Now()
-		if got := req.refresh(signal, time.Time{}); got.Lost != "lost" || time.Since(began) > 0 {
-			t.Errorf("%+v after %s", got, time.Since(began))
-		}
-	})
-}
+		const took = 8 * time.Second
+		backend := newScriptedBackend(func(_ int32, normal Result) Result {
+			time.Sleep(took)
+			return normal
+		})
+		handler := newLiveHandler(backend)
+		go keepOpen(t, handler, "/nodes?sort=cpu", 90*time.Second)
+		updates := keepOpen(t, handler, "/nodes", 90*time.Second)
 
-func TestRefresh_ReusesResultsNewerThanChange(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		req, signal := hourOldRequest(t.Context(), nil)
-		source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
-		req.results = newResultCache(Config{Backend: source})
-		for want := 1; want <= 2; want++ {
-			time.Sleep(time.Minute)
-			signal.notify(time.Now(), nil)
-			for range 2 { // like two browser tabs
-				if got := req.refresh(signal, time.Time{}); got.HTML == "" || len(source.asked) != want {
-					t.Errorf("%d queries after %d changes: %+v", len(source.asked), want, got.Lost)
-				}
+		if runs := backend.runs.Load(); runs != 5 || len(updates) != 5 { // one in every refreshInterval
+			t.Errorf("%d runs and %d updates", runs, len(updates))
+		}
+		for _, u := range updates {
+			if u.AgeMillis != took.Milliseconds() {
+				t.Errorf("the data of an update is %d ms old", u.AgeMillis)
 			}
 		}
 	})
 }
 
-// hangingBackend loses the cluster during its first command, which then hangs.
-type hangingBackend struct {
-	*watchedBackend
-	ended <-chan struct{}
+func TestStream_ReportsFailuresAndRecovers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backend := newScriptedBackend(func(run int32, normal Result) Result {
+			return []Result{normal, {Error: "no connection"}, {Error: "not found", Missing: "Node a"}, normal}[run-1]
+		})
+		got := keepOpen(t, newLiveHandler(backend), "/nodes", 3*quietPause+time.Second)
+
+		if len(got) != 4 || got[1] != (update{Lost: "no connection"}) || got[2].Deleted != "Node a" || got[3].HTML == "" {
+			t.Errorf("%+v", got)
+		}
+	})
 }
 
-func (h *hangingBackend) Run(ctx context.Context, user User, request Request) Result {
-	if request.Command == "nodes" {
-		h.changes <- errors.New("no answer")
-		<-h.ended
-	}
-	return h.watchedBackend.Run(ctx, user, request)
-}
-
-func TestStream_ReportsLossWhileRefreshHangs(t *testing.T) {
-	next := openStream(t, &hangingBackend{&watchedBackend{&fakeBackend{}, make(chan error)}, t.Context().Done()})
-	if got := next(); got.Lost != "no answer" {
-		t.Errorf("%+v", got)
+func TestErrorPage_RetriesWhatMayPass(t *testing.T) {
+	for name, tt := range map[string]struct {
+		target  string
+		result  Result
+		retries bool
+	}{
+		"a missing permission": {"/nodes", Result{Forbidden: "nodes"}, true},
+		"a missing object":     {"/nodes?class=a", Result{Missing: "AffinityClass a"}, true},
+		"invalid input":        {"/nodes", Result{Error: "invalid"}, false},
+		"an unknown path":      {"/nowhere", Result{}, false},
+	} {
+		handler := newLiveHandler(newScriptedBackend(func(int32, Result) Result { return tt.result }))
+		if page := call(handler, http.MethodGet, tt.target, "", nil).Body.String(); strings.Contains(page, "data-retry") != tt.retries {
+			t.Errorf("%s: %s", name, page)
+		}
 	}
 }

@@ -17,7 +17,7 @@ type Request struct {
 
 	run func(context.Context, *source.Source) (output.Report, error)
 	// isFresh, if set, reports whether the command may reuse a scan that ran earlier.
-	isFresh func(period) bool
+	isFresh func(freshness) bool
 }
 
 // newRequest returns a request that calls a command's Run function with options.
@@ -38,7 +38,7 @@ type query struct {
 	filter func(output.Report) (output.Report, error)
 	// subject, if set, describes the input for the headline of the page.
 	subject string
-	// live is set for a view that shows the age of its data and refreshes itself.
+	// live is set for a page, which shows the age of its data and refreshes itself. It is not set for JSON.
 	live bool
 	// large is set if a form can send any number of such requests, each with a result as large as
 	// the cluster.

@@ -62,7 +62,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 
-	req.readAccess()
+	_ = req.readAccess() // the view's own queries report the error
 	if wantsJSON {
 		req.writeJSON(w)
 		return
@@ -109,9 +109,10 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 // frame is the data of the page layout that surrounds every view.
 type frame struct {
 	Title, Of, At string // Of names the cluster or the files, and At is the time of the data
+	AgeMillis     int64  // of the data
 	Views         []menuItem
 	Sum           string        // hash of Content, to detect changes
-	Live          bool          // an event stream refreshes the Content, or at least reports a lost cluster
+	Live          bool          // an event stream refreshes the Content
 	Retry         bool          // the page shows an error that may pass, and repeats its request until then
 	Form, Content template.HTML // already rendered and escaped
 }
@@ -136,14 +137,15 @@ func (req *viewRequest) frame(form, body template.HTML) frame {
 	}
 
 	return frame{
-		Title:   title,
-		Of:      req.Subject,
-		At:      req.at.Format(time.TimeOnly),
-		Views:   menuItems(req.URL.Path, namespace, req.access),
-		Sum:     contentHash(body),
-		Live:    !req.Static,
-		Form:    form,
-		Content: body,
+		Title:     title,
+		Of:        req.Subject,
+		At:        req.at.Format(time.TimeOnly),
+		AgeMillis: req.ageMillis(),
+		Views:     menuItems(req.URL.Path, namespace, req.access),
+		Sum:       contentHash(body),
+		Live:      !req.Static,
+		Form:      form,
+		Content:   body,
 	}
 }
 
@@ -212,7 +214,7 @@ func (req *viewRequest) chooseNamespace(w http.ResponseWriter) {
 		req.writeError(w, req.Request, http.StatusInternalServerError, err.Error())
 		return
 	}
-	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, "", req.access), Content: body})
+	req.write(w, http.StatusOK, frame{Title: "Choose a namespace", Of: req.Subject, Views: menuItems(req.URL.Path, "", req.access), Retry: true, Content: body})
 }
 
 // redirect sends the browser to another page of the UI.
@@ -282,12 +284,13 @@ func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, 
 	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menu, Retry: retries, Content: body})
 }
 
-// mayPass reports whether the same request may succeed later: once the cluster is back, or once the object that the
-// path names exists.
+// mayPass reports whether the same request may succeed later: once the cluster is back, the user has the permission,
+// or the object exists.
 func (s *server) mayPass(r *http.Request, status int) bool {
 	isTemporary := status >= http.StatusBadGateway || status == http.StatusTooManyRequests
-	lacksObject := r.PathValue("name") != "" && status != http.StatusForbidden
-	return !s.Static && (isTemporary || lacksObject)
+	isView := strings.HasPrefix(r.Pattern, http.MethodGet)
+	dependsOnCluster := isView && (status == http.StatusForbidden || status == http.StatusNotFound)
+	return !s.Static && (isTemporary || dependsOnCluster)
 }
 
 func (s *server) write(w http.ResponseWriter, status int, f frame) {

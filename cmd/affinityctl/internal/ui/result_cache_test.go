@@ -23,7 +23,7 @@ func newLargeResultCache(t *testing.T, config Config) (*resultCache, *slowBacken
 	config.Backend = source
 	a := newResultCache(config)
 	return a, source, func(user string, command ...string) {
-		if _, err := a.get(t.Context(), User{user, user}, query{Request: Request{Command: command[0], Options: command[1:]}, large: true}, time.Time{}); err != nil {
+		if _, err := a.get(t.Context(), User{user, user}, query{Request: Request{Command: command[0], Options: command[1:]}, large: true}); err != nil {
 			t.Error(err)
 		}
 	}
@@ -67,11 +67,11 @@ func TestResultCache_ExpiresTokenResults(t *testing.T) {
 		}
 		ask("jane", "fails", "0")
 		holds("at first", maxRunning+1)
-		time.Sleep(maxResultAge / 2)
+		time.Sleep(maxPageAge / 2)
 		ask("jane", "fails", "0")
-		time.Sleep(maxResultAge / 2)
+		time.Sleep(maxPageAge / 2)
 		holds("one was asked again", 1)
-		time.Sleep(maxResultAge / 2)
+		time.Sleep(maxPageAge / 2)
 		holds("at last", 0)
 	})
 }

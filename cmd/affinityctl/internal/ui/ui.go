@@ -11,19 +11,16 @@ import (
 	"time"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source/listcache"
 )
 
-// Backend runs commands for the UI and watches for changes. It must be safe for concurrent use.
+// Backend runs commands for the UI. It must be safe for concurrent use.
 type Backend interface {
 	// QuotaKey returns the key that a token's requests are counted under, or "" if the token is
 	// invalid.
 	QuotaKey(ctx context.Context, token string) (string, error)
 	// Run runs a command with the permissions of user.
 	Run(ctx context.Context, user User, request Request) Result
-	// Watch calls changed once at the start and then whenever an object of the resources or the server's
-	// settings change, until ctx is done. lost is not nil while a watch is failing or the cluster does not
-	// answer. A request that starts after last sees all changes so far.
-	Watch(ctx context.Context, user User, resources []string, changed func(last time.Time, lost error))
 }
 
 // User identifies the sender of a request.
@@ -42,8 +39,11 @@ type Result struct {
 	Code   int           // the command's exit status
 	// Forbidden is the resource that the user may not read, if the command failed for that reason.
 	Forbidden string
+	// Missing is the object that does not exist, if the command failed for that reason.
+	Missing string
 
-	reusedScan period // of the earlier scan that the report is built from, if any
+	lists      listcache.Version // that the command has read
+	reusedScan *freshness        // of the earlier scan that the report is built from, if any
 }
 
 // Config configures the web UI.
@@ -54,7 +54,7 @@ type Config struct {
 	// Namespace is shown to a user who may not read all namespaces, but may read this one. It is
 	// optional.
 	Namespace string
-	// Static means that the data never changes, so results do not expire and nothing is watched.
+	// Static means that the data never changes, so results do not expire.
 	Static bool
 	// Token is the access token that a browser must present. If it is empty, the UI is behind a
 	// proxy and each request must carry its user's bearer token.
@@ -75,7 +75,7 @@ func (c *Config) isProxied() bool { return c.Token == "" }
 type server struct {
 	Config
 	results  *resultCache
-	streams  *limiter // counts event streams, each of which has its own watches
+	streams  *limiter // counts event streams, each of which repeats its commands
 	requests *limiter // counts other requests, each of which holds a form and a rendered page
 
 	submissions *lruCache[string] // manifests, by submissionKey
@@ -103,16 +103,13 @@ func New(config Config) http.Handler {
 	return &guard{Config: config, page: &errorPages, next: http.StripPrefix(config.Root, mux), quotaKeys: newLRUCache[string](maxCachedTokens)}
 }
 
-// Prefetch starts the query of the start page, so that its result is cached when the browser opens.
-// It waits for at most two seconds.
+// Prefetch starts the query of a snapshot's start page, so that its result is cached when the browser opens. It waits
+// for at most two seconds. A cluster is read only while a page is open.
 func Prefetch(ctx context.Context, handler http.Handler) {
 	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
 	defer stop()
 
-	// Behind a proxy, there are no credentials to run the query with until a user sends a request.
-	if g, ok := handler.(*guard); ok && !g.isProxied() {
-		var localUser User                                                            // has no token, so the query uses the kubeconfig
-		var anyStart time.Time                                                        // any fresh result will do
-		_, _ = g.page.results.get(ctx, localUser, statusQuery(g.Namespace), anyStart) // the page reports any error when it is opened
+	if g, ok := handler.(*guard); ok && g.Static {
+		_, _ = g.page.results.get(ctx, User{}, statusQuery(g.Namespace)) // the page reports any error when it is opened
 	}
 }

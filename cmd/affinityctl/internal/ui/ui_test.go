@@ -11,7 +11,6 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -112,8 +111,6 @@ func (v *fakeBackend) QuotaKey(_ context.Context, token string) (string, error) 
 	who, _, _ := strings.Cut(token, ".")
 	return who, nil
 }
-
-func (v *fakeBackend) Watch(context.Context, User, []string, func(time.Time, error)) {}
 
 const (
 	host  = "127.0.0.1:8005"

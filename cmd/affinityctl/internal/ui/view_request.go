@@ -20,10 +20,8 @@ type viewRequest struct {
 	user     User
 	access   access
 	bound    *template.Template // see render
-	since    time.Time          // results must be newer than this; zero to accept recent ones
-	began    time.Time          // start of the last refresh; zero before the first
-	at       time.Time          // start of the oldest query used
-	took     time.Duration      // duration of the slowest query
+	used     []freshness        // of the results that the page shows
+	at       time.Time          // of the oldest data in those results
 	warnings []string           // from the commands
 }
 
@@ -43,18 +41,22 @@ func (req *viewRequest) field(name string) string { return strings.TrimSpace(req
 // splitList splits a list that a user has typed at its commas and spaces.
 func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 
-// readAccess finds the namespaces that the user may read. If that fails, the view's own queries
-// report the error.
-func (req *viewRequest) readAccess() {
-	var acceptRecent time.Time // the zero time accepts a recent cached result
-	result, err := req.results.get(req.Context(), req.user, req.accessQuery(), acceptRecent)
+// readAccess finds the namespaces that the user may read.
+func (req *viewRequest) readAccess() error {
+	q := req.accessQuery()
+	result, err := req.results.get(req.Context(), req.user, q)
 	if err != nil {
-		return
+		return err
 	}
-	if found, ok := result.Report.(*access); ok {
+	report, err := result.filteredReport(q)
+	if found, ok := report.(*access); ok {
 		req.access = *found
 	}
+	return err
 }
+
+// ageMillis returns the age of the page's data. The browser's clock may differ from ours, so it gets no timestamp.
+func (req *viewRequest) ageMillis() int64 { return time.Since(req.at).Milliseconds() }
 
 func (req *viewRequest) links() links {
 	return links{at: req.URL, access: req.access, form: req.Form}
@@ -77,15 +79,13 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() { // a JSON request with an empty form
 		return nil, invalidInput("the request is empty: fill in the form")
 	}
-	result, err := req.results.get(req.Context(), req.user, q, req.since)
+	result, err := req.results.get(req.Context(), req.user, q)
 	if err != nil {
 		return nil, err
 	}
 
-	if result.began.Before(req.at) {
-		req.at = result.began
-	}
-	req.took = max(req.took, result.took())
+	req.used = append(req.used, result.freshness)
+	req.at = slices.MinFunc([]time.Time{req.at, result.dataTime()}, time.Time.Compare)
 
 	// With a report, Error holds warnings. The queries of one page may repeat them.
 	for line := range strings.Lines(result.Error) {
@@ -100,7 +100,7 @@ func (req *viewRequest) report(q query) (output.Report, error) {
 // to the cached report and must not be modified.
 func read[T any](req *viewRequest, q query) (T, error) {
 	var zero T
-	q.live = req.view.refreshes()
+	q.live = true
 	report, err := req.report(q)
 	if err != nil {
 		return zero, err

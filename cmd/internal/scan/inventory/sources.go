@@ -92,14 +92,13 @@ func (c ClusterObjects) Get(ctx context.Context, kind schema.GroupKind, namespac
 // Pods implements Objects.
 func (c ClusterObjects) Pods(ctx context.Context, namespace string, visit func(Pod) error) error {
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
-	_, err := feed.Items(ctx, c.Config, pods, namespace, func(text []byte) error {
+	return feed.Items(ctx, c.Config, pods, namespace, func(text []byte) error {
 		pod, _, err := ReadPod(text) // feed.Items has skipped the finished Pods
 		if err != nil {
 			return err
 		}
 		return visit(pod)
 	})
-	return err
 }
 
 // FileObjects holds the Objects of a snapshot, by kind.

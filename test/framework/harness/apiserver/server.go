@@ -31,6 +31,7 @@ import (
 // Server is a fake API server.
 type Server struct {
 	*httptest.Server
+	testEnded <-chan struct{} // ends the watches, which would block Close
 
 	mu        sync.Mutex
 	kinds     []chains.Kind       // sorted by group
@@ -60,7 +61,8 @@ type object struct {
 func New(t testing.TB, documents string) *Server {
 	t.Helper()
 	s := &Server{
-		objects: map[string][]object{}, changed: make(chan struct{}), forbidden: map[string]bool{}, unlisted: map[string]bool{},
+		testEnded: t.Context().Done(),
+		objects:   map[string][]object{}, changed: make(chan struct{}), forbidden: map[string]bool{}, unlisted: map[string]bool{},
 		before: func(*http.Request) {}, refuse: func(string) *apierrors.StatusError { return nil }, asked: map[string]int{},
 	}
 	// A placeholder event makes the first resource version 1. Clients give "0" a special meaning.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -32,8 +33,8 @@ func (e *event) send(w http.ResponseWriter, version int) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"type": e.kind, "object": content}) // The client may have disconnected.
 }
 
-// watch streams events until the client disconnects. Like older API servers, it rejects
-// sendInitialEvents, which makes clients fall back to a list followed by a watch.
+// watch streams events until timeoutSeconds have passed or the client disconnects. Like older API servers, it
+// rejects sendInitialEvents, which makes clients fall back to a list followed by a watch.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	at, ok := s.resolveTarget(w, r)
@@ -47,6 +48,10 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	next, _ := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
+	var timeout <-chan time.Time
+	if seconds, err := strconv.Atoi(r.URL.Query().Get("timeoutSeconds")); err == nil {
+		timeout = time.After(time.Duration(seconds) * time.Second)
+	}
 	for {
 		s.mu.Lock()
 		events, changed := s.events[next:], s.changed
@@ -60,6 +65,10 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).Flush()
 		select {
 		case <-changed:
+		case <-timeout:
+			return
+		case <-s.testEnded:
+			return
 		case <-r.Context().Done():
 			return
 		}

@@ -3,7 +3,6 @@ package classes
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -73,7 +72,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	name := source.TrimKind(o.Name, "class", "affinityclass", "affinityclasses")
 	at := slices.IndexFunc(all.Classes, func(c describe.Class) bool { return c.Name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("AffinityClass %q not found%s", name, output.DidYouMeanClass(name, output.MapSlice(all.Classes, func(c describe.Class) string { return c.Name })))
+		return nil, source.NotFound("AffinityClass "+name, "AffinityClass %q not found%s", name, output.DidYouMeanClass(name, output.MapSlice(all.Classes, func(c describe.Class) string { return c.Name })))
 	}
 	return &Detail{
 		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]), UsableBy: namespacesThatMayUse(read, all, &all.Classes[at]),

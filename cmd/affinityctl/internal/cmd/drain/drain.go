@@ -2,7 +2,6 @@ package drain
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -60,7 +59,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	candidate, err := loaded.Survey.Candidate() // the node to drain, with its Pods
 	if err != nil {                             // it can only be surge.ErrNoNode
-		return nil, fmt.Errorf("node %q not found", node)
+		return nil, source.NotFound("Node "+node, "node %q not found", node)
 	}
 	unread := loaded.unreadNotes()
 

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apilabels "k8s.io/apimachinery/pkg/labels"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -61,7 +62,7 @@ func nodesNamed(nodes []*corev1.Node, args []string) ([]*corev1.Node, error) {
 		name := source.TrimKind(arg, "node", "nodes", "no")
 		at := slices.IndexFunc(nodes, func(n *corev1.Node) bool { return n.Name == name })
 		if at < 0 {
-			return nil, fmt.Errorf("node %q not found%s", name, output.DidYouMean(name, output.MapSlice(nodes, (*corev1.Node).GetName)))
+			return nil, source.NotFound("Node "+name, "node %q not found%s", name, output.DidYouMean(name, output.MapSlice(nodes, (*corev1.Node).GetName)))
 		}
 		if !slices.Contains(found, nodes[at]) {
 			found = append(found, nodes[at])
@@ -80,8 +81,11 @@ func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*c
 	}
 
 	class, err := read.Policy().Class(o.Class)
+	if errors.Is(err, policy.ErrClassNotFound) {
+		return nil, source.NotFound("AffinityClass "+o.Class, "--class %q: %v%s", o.Class, err, output.DidYouMeanClass(o.Class, read.Policy().Names()))
+	}
 	if err != nil {
-		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.DidYouMeanClass(o.Class, read.Policy().Names()))
+		return nil, fmt.Errorf("--class %q: %w", o.Class, err)
 	}
 	found := slices.DeleteFunc(nodes, func(n *corev1.Node) bool { return !class.Has(n) })
 	if len(found) == 0 {

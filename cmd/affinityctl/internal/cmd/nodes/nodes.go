@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -44,7 +43,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	name := source.TrimKind(o.Name, "node", "nodes", "no")
 	at := slices.IndexFunc(all.Nodes, func(n Node) bool { return n.Name == name })
 	if at < 0 {
-		return nil, fmt.Errorf("node %q not found", name)
+		return nil, source.NotFound("Node "+name, "node %q not found", name)
 	}
 
 	// The State returns the nodes in the order of all.Nodes, so the index applies to both.

@@ -118,7 +118,7 @@ func (e *existingObjects) notes() []string {
 // recreated. It records the Pods in s.coverage, which reports what the snapshot lacks for them.
 func (e *existingObjects) requests(ctx context.Context, s *previewState) ([]*placement.Request, error) {
 	if e.ref != nil && len(e.found) == 0 {
-		return nil, fmt.Errorf("%s not found in namespace %s", e.ref, e.namespace)
+		return nil, source.NotFound(e.ref.String(), "%s not found in namespace %s", e.ref, e.namespace)
 	}
 
 	slices.SortFunc(e.found, func(a, b client.Object) int {

@@ -2,7 +2,6 @@ package workloads
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -74,10 +73,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	entryName := strings.TrimPrefix(name, NoRelease) // the report's entry for NoRelease has an empty name
 	found, ok := all.detail(all.Namespace, entryName, trace)
 	if !ok && name == NoRelease {
-		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
+		return nil, source.NotFound("Every workload without a HelmRelease", "namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
 	}
 	if !ok {
-		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
+		return nil, source.NotFound("HelmRelease "+name, "HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
 	}
 	return found, nil
 }

@@ -26,13 +26,29 @@ const replaceView = ({sum, html}) => {
   if (at >= 0) links()[at]?.focus({preventScroll: true});
 };
 
-// showStale shows a banner with the reason why the page may be out of date. Without a reason, it removes the banner.
+// The age of the data is measured with this browser's clock, so that the banner needs nothing from the server.
+const maxAgeMillis = 30000;
+let dataTime = Date.now() - view.dataset.age;
+let failure = {}; // the last update, if its refresh has failed
+
+// showFreshness shows a banner if the page is not current, and otherwise removes it.
 const banner = document.getElementById("stale");
-const showStale = reason => {
-  const text = reason ? `This page is from ${view.dataset.at}, and possibly out of date: ${reason}` : "";
-  if (banner.textContent !== text) banner.textContent = text; // a screen reader announces each assignment
-  banner.hidden = !reason;
-  if (reason) state.textContent = `As of ${view.dataset.at}`;
+const showFreshness = () => {
+  const at = view.dataset.at;
+  const reason = failure.lost ?? (Date.now() - dataTime > maxAgeMillis ? "its refresh has not finished yet." : "");
+  let text = reason && `This page is from ${at}, and possibly out of date: ${reason}`;
+  if (failure.deleted) text = `${failure.deleted} was deleted. This page is from ${at}, when it still existed.`;
+
+  const setText = (element, text) => { if (element.textContent !== text) element.textContent = text; }; // a screen reader announces each assignment
+  setText(banner, text);
+  banner.hidden = !text;
+  setText(state, `As of ${at}${text || !isConnected ? "" : " · live"}`);
+};
+
+// showData records the time of the data that the view now has.
+const showData = ({at, age}) => {
+  view.dataset.at = at;
+  dataTime = Date.now() - age;
 };
 
 const retryMillis = 5000;
@@ -40,10 +56,12 @@ const silenceMillis = 20000; // four missed heartbeats
 
 // listen streams updates while the page is visible. A browser allows six connections per host, so
 // background tabs and pages in the back/forward cache must not keep one open.
-let events, timer;
+let events, timer, isConnected = false;
 const listen = () => {
   events?.close();
   clearTimeout(timer);
+  isConnected = false;
+  showFreshness();
   if (document.hidden) return;
 
   // An EventSource notices no connection that hangs, and gives up after an error status of a proxy.
@@ -51,7 +69,8 @@ const listen = () => {
     events.close();
     clearTimeout(timer);
     timer = setTimeout(listen, retryMillis);
-    showStale("affinityctl is not responding.");
+    failure = {lost: "affinityctl is not responding."};
+    showFreshness();
   };
   const awaitNextEvent = () => {
     clearTimeout(timer);
@@ -65,18 +84,18 @@ const listen = () => {
   events.onmessage = ({data}) => {
     awaitNextEvent();
     const update = JSON.parse(data);
-    if (update.html) {
-      replaceView(update);
-      view.dataset.at = update.at;
-      state.textContent = `As of ${update.at} · live`;
-    }
-    showStale(update.lost);
+    isConnected = true;
+    failure = update.lost ? update : {};
+    if (update.html) replaceView(update);
+    if (update.at) showData(update);
+    showFreshness();
   };
 };
 
 const startListening = () => {
   listen();
   document.addEventListener("visibilitychange", listen);
+  setInterval(showFreshness, 500);
 };
 
 // retry repeats the request of a page that shows an error, until the error has passed.
@@ -86,12 +105,13 @@ const retry = async () => {
   const text = document.hidden ? "" : await fetch(location.href, {headers: {Accept: "text/html"}}).then(response => response.text()).catch(() => "");
   const fresh = new DOMParser().parseFromString(text, "text/html").getElementById("live");
   if (!fresh || "retry" in fresh.dataset) {
+    if (fresh && fresh.textContent !== view.textContent) replaceView({sum: fresh.textContent, html: fresh.innerHTML}); // another error
     setTimeout(retry, retryMillis);
   } else if (!isEdited) {
     location.reload(); // also restores the options of the form
   } else {
     replaceView({sum: fresh.dataset.sum, html: fresh.innerHTML});
-    view.dataset.at = fresh.dataset.at;
+    showData(fresh.dataset);
     state.textContent = `As of ${fresh.dataset.at}`;
     if ("live" in fresh.dataset) startListening();
   }
@@ -105,6 +125,13 @@ if ("retry" in view.dataset) {
 
 // Only the filters of lists apply on change. A prediction waits until its form is complete.
 document.querySelectorAll(".head .filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));
+
+// After Back, a browser restores what the user entered last, although that filter belongs to the page that followed. It
+// does so after pageshow, so the reset needs a timer. A manifest is kept, because it may be unfinished.
+window.addEventListener("pageshow", ({persisted}) => {
+  const isRevisited = persisted || performance.getEntriesByType("navigation")[0]?.type !== "navigate";
+  if (isRevisited) setTimeout(() => document.querySelectorAll("main form:not(:has(textarea))").forEach(form => form.reset()));
+});
 
 document.querySelectorAll("input[data-into]").forEach(each => each.addEventListener("change", async () => {
   if (each.files[0]) each.form.elements[each.dataset.into].value = await each.files[0].text();

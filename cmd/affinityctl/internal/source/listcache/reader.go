@@ -1,0 +1,188 @@
+package listcache
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/client-go/rest"
+)
+
+// Reader answers the list requests of one command. It takes one snapshot of each list, so that the pages of a list fit
+// together. It is safe for concurrent use.
+type Reader struct {
+	cache  *Cache
+	user   string
+	config *rest.Config
+	prefix string // the path in the API server's address
+
+	mu        sync.Mutex
+	snapshots map[collection]*snapshot
+	uncached  map[collection]bool // lists that did not fit into the cache
+	version   Version
+}
+
+// Version describes the lists that a command has read. It does not keep their objects in memory.
+type Version struct {
+	// At is the time of the oldest list, or the time when the Reader was created if that is earlier.
+	At      time.Time
+	changes []chan struct{}
+}
+
+// HasChanged reports whether one of the lists has changed since it was read.
+func (v Version) HasChanged() bool {
+	return slices.ContainsFunc(v.changes, func(changed chan struct{}) bool {
+		select {
+		case <-changed:
+			return true
+		default:
+			return false
+		}
+	})
+}
+
+// Join returns the version of a result that is built from the lists of both.
+func (v Version) Join(other Version) Version {
+	return Version{At: slices.MinFunc([]time.Time{v.At, other.At}, time.Time.Compare), changes: slices.Concat(v.changes, other.changes)}
+}
+
+// NewReader returns a Reader that reads missing lists with config. All Readers with the same user share their lists, so
+// user must identify the cluster and the credentials in config.
+func (c *Cache) NewReader(user string, config *rest.Config) (*Reader, error) {
+	server, _, err := rest.DefaultServerUrlFor(config)
+	if err != nil {
+		return nil, err
+	}
+
+	config = rest.CopyConfig(config)
+	if err := rest.SetKubernetesDefaults(config); err != nil { // the user agent
+		return nil, err
+	}
+	return &Reader{
+		cache: c, user: user, config: config, prefix: server.Path,
+		snapshots: map[collection]*snapshot{}, uncached: map[collection]bool{}, version: Version{At: time.Now()},
+	}, nil
+}
+
+// Version returns the version of the lists that were read so far.
+func (r *Reader) Version() Version {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.version
+}
+
+// Intercept routes the requests of a client through the Reader.
+func (r *Reader) Intercept(config *rest.Config) {
+	// The first page of a list waits for all others. The timeout therefore moves from the client to each request that
+	// reaches the API server.
+	timeout := config.Timeout
+	config.Timeout = 0
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return &transport{r, next, timeout} })
+}
+
+// transport is the http.RoundTripper of a Reader.
+type transport struct {
+	*Reader
+	next    http.RoundTripper
+	timeout time.Duration
+}
+
+// RoundTrip answers a list request with complete objects in JSON. Kubernetes' clients accept that even if they prefer
+// protobuf or only metadata, because an API server need not support either.
+func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
+	selected, isList := parseCollection(request, t.prefix)
+	if !isList {
+		return send(t.next, request, t.timeout)
+	}
+
+	taken, err := t.snapshotOf(request, selected)
+	if status, ok := errors.AsType[*statusError](err); ok {
+		return newResponse(request, status.code, status.header.Clone(), status.body), nil
+	}
+	if errors.Is(err, errFull) {
+		return send(t.next, request, t.timeout)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	page, err := taken.page(request.URL.Query())
+	if err != nil {
+		return nil, err
+	}
+	return newResponse(request, http.StatusOK, http.Header{"Content-Type": {"application/json"}}, page), nil
+}
+
+// WrappedRoundTripper lets client-go reach the underlying transport.
+func (t *transport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+func newResponse(request *http.Request, code int, header http.Header, body []byte) *http.Response {
+	return &http.Response{StatusCode: code, Header: header, Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)), Request: request}
+}
+
+// snapshotOf returns the command's snapshot of a collection, or errFull if the command must read it from the API server.
+func (r *Reader) snapshotOf(request *http.Request, selected collection) (*snapshot, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	if taken := r.snapshots[selected]; taken != nil {
+		return taken, nil
+	}
+	if r.uncached[selected] { // its continue tokens are those of the API server
+		return nil, errFull
+	}
+
+	taken, err := r.cache.findOrStart(key{r.user, selected}, r.config).take(request.Context(), selected.namespace)
+	if err != nil {
+		r.uncached[selected] = errors.Is(err, errFull)
+		return nil, err
+	}
+	r.snapshots[selected] = taken
+	r.version = r.version.Join(Version{At: taken.at, changes: []chan struct{}{taken.changed}})
+	return taken, nil
+}
+
+// page returns the JSON of the page that a query asks for. A continue token is the index of the next item.
+func (s *snapshot) page(query url.Values) ([]byte, error) {
+	// Both parameters are optional, and come from our own clients.
+	start, _ := strconv.Atoi(query.Get("continue"))
+	limit, _ := strconv.Atoi(query.Get("limit"))
+
+	page := struct {
+		listHead
+		Items []jsontext.Value `json:"items"`
+	}{listHead: s.head}
+	items := s.items[start:]
+	if limit > 0 && limit < len(items) {
+		items = items[:limit]
+		page.Metadata.Continue = strconv.Itoa(start + limit)
+	}
+
+	head, err := json.Marshal(page)
+	if err != nil {
+		return nil, err
+	}
+
+	// Append the objects to the empty array, so that the encoder does not validate them again.
+	text := bytes.NewBuffer(bytes.TrimSuffix(head, []byte("]}")))
+	var object []byte
+	for i := range items {
+		if object, err = s.dictionary.Decode(object[:0], items[i].compressed); err != nil {
+			return nil, err
+		}
+		if i > 0 {
+			text.WriteByte(',')
+		}
+		text.Write(object)
+	}
+	text.WriteString("]}")
+	return text.Bytes(), nil
+}
