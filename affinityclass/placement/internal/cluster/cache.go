@@ -18,11 +18,12 @@ type Cache struct {
 	generation uint64
 
 	// The Pods of a class have the same node constraints, and a simulation tests them on the same nodes again and again.
-	nodeMatches map[string][]match // by PodInfo.NodeConstraintsKey, and then by node slot
-	namespaces  map[*namespace]*namespaceIndex
+	nodeMatches   map[string]NodeMatches // by PodInfo.NodeConstraintsKey
+	volumeMatches map[string]NodeMatches // by the encoded node affinity of a volume
+	namespaces    map[*namespace]*namespaceIndex
 
-	afterPreemption map[nodePriority]Load     // the load of a node without the Pods that this priority can preempt
-	attached        map[string]*attachedCount // the attached volumes, by node name
+	afterPreemption map[nodePriority]Load // the load of a node without the Pods that this priority can preempt
+	nodeStorage     []nodeStorage         // by node slot; allocated on first use
 }
 
 type nodePriority struct {
@@ -42,22 +43,26 @@ func (c *Cache) resetIfStale(s *Snapshot) {
 	if c != nil && (c.snapshot != s || c.generation != s.generation) {
 		*c = Cache{
 			snapshot: s, generation: s.generation,
-			nodeMatches: map[string][]match{}, namespaces: map[*namespace]*namespaceIndex{},
-			afterPreemption: map[nodePriority]Load{}, attached: map[string]*attachedCount{},
+			nodeMatches: map[string]NodeMatches{}, volumeMatches: map[string]NodeMatches{}, namespaces: map[*namespace]*namespaceIndex{},
+			afterPreemption: map[nodePriority]Load{},
 		}
 	}
 }
 
 // matchesOf returns the entries for the node constraints of a Pod, or nil if they are not cached.
-func (c *Cache) matchesOf(r *podinfo.PodInfo) []match {
+func (c *Cache) matchesOf(r *podinfo.PodInfo) NodeMatches {
 	key := r.NodeConstraintsKey()
 	if c == nil || key == "" {
 		return nil
 	}
-	if c.nodeMatches[key] == nil {
-		c.nodeMatches[key] = make([]match, len(c.snapshot.Slots))
+	return c.ensureMatches(c.nodeMatches, key)
+}
+
+func (c *Cache) ensureMatches(entries map[string]NodeMatches, key string) NodeMatches {
+	if entries[key] == nil {
+		entries[key] = make(NodeMatches, len(c.snapshot.Slots))
 	}
-	return c.nodeMatches[key]
+	return entries[key]
 }
 
 func (c *Cache) indexOf(ns *namespace) *namespaceIndex {

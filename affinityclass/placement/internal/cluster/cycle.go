@@ -47,11 +47,12 @@ type Cycle struct {
 	ImmediateClaim string
 
 	// The remaining fields only save work.
-	usePodTotal   bool // Others can return the node's Pod total unchanged
-	topologyCache map[string]*Topology
-	neighbours    *Neighbours // binary affinity neighbours, loaded on first use
-	matches       []match     // from Overlay.Cache; nil if nothing is cached
-	namelessNode  *v1.Node    // see testNodeConstraints
+	usePodTotal     bool // Others can return the node's Pod total unchanged
+	topologyCache   map[string]*Topology
+	neighbours      *Neighbours // binary affinity neighbours, loaded on first use
+	matches         NodeMatches // from Overlay.Cache; nil if nothing is cached
+	uncachedStorage nodeStorage // see storageOf
+	namelessNode    *v1.Node    // see testNodeConstraints
 }
 
 // NewCycle starts evaluating r. If termsNamespace is not empty, only existing Pods in that namespace

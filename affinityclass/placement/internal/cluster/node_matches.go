@@ -2,7 +2,9 @@ package cluster
 
 import v1 "k8s.io/api/core/v1"
 
-// match is the cached result of Cycle.Matches.
+// NodeMatches caches, by node slot, which nodes satisfy some constraints on their labels. If it is nil, it caches nothing.
+type NodeMatches []match
+
 type match uint8
 
 const (
@@ -11,21 +13,36 @@ const (
 	mismatched
 )
 
-// Matches reports whether the node satisfies the Pod's nodeSelector and required node affinity.
-// Invalid terms match no node.
-func (c *Cycle) Matches(n *NodeInfo) bool {
-	if c.matches == nil {
-		return c.testNodeConstraints(n)
+// Of returns the result of test for a node, and calls test only if it is not cached.
+func (m NodeMatches) Of(n *NodeInfo, test func(*NodeInfo) bool) bool {
+	if m == nil {
+		return test(n)
 	}
 
-	entry := &c.matches[n.Slot]
+	entry := &m[n.Slot]
 	if *entry == untested {
 		*entry = mismatched
-		if c.testNodeConstraints(n) {
+		if test(n) {
 			*entry = matched
 		}
 	}
 	return *entry == matched
+}
+
+// Matches reports whether the node satisfies the Pod's nodeSelector and required node affinity.
+// Invalid terms match no node.
+func (c *Cycle) Matches(n *NodeInfo) bool { return c.matches.Of(n, c.testNodeConstraints) }
+
+// VolumeMatches returns the cache for the node affinity of a volume. The volumes of a zone share it.
+func (c *Cycle) VolumeMatches(affinity *v1.NodeSelector) NodeMatches {
+	if c.Cache == nil || !c.hasSnapshotLabels() {
+		return nil
+	}
+	key, err := affinity.Marshal()
+	if err != nil {
+		return nil
+	}
+	return c.Cache.ensureMatches(c.Cache.volumeMatches, string(key))
 }
 
 func (c *Cycle) testNodeConstraints(n *NodeInfo) bool {

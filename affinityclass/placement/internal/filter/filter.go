@@ -224,7 +224,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, options Option
 
 		stage := Stage{Name: row.Name}
 		if applies && options.SkipReasons {
-			remaining = KeepPassing([]Row{row}, remaining)
+			remaining = row.keepPassing(remaining)
 		} else if applies {
 			remaining, stage.Dropped = partitionNodes(c, row, remaining)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
@@ -294,8 +294,20 @@ func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept 
 // KeepPassing returns the nodes that pass the plugins, without finding out why the others fail. It allocates nothing if
 // all nodes pass.
 func KeepPassing(rows []Row, nodes []*cluster.NodeInfo) []*cluster.NodeInfo {
+	for _, row := range rows {
+		nodes = row.keepPassing(nodes)
+	}
+	return nodes
+}
+
+func (r Row) keepPassing(nodes []*cluster.NodeInfo) []*cluster.NodeInfo {
+	// This is Passes, with one type assertion for all nodes.
+	quick, isQuick := r.Plugin.(quickPlugin)
 	fails := func(n *cluster.NodeInfo) bool {
-		return slices.ContainsFunc(rows, func(row Row) bool { return !row.Passes(n) })
+		if isQuick {
+			return !quick.passes(n)
+		}
+		return r.Filter(n) != nil
 	}
 
 	first := slices.IndexFunc(nodes, fails)

@@ -12,9 +12,11 @@ import (
 
 // accessRule selects the nodes that can access a volume or allocated devices.
 type accessRule struct {
-	nodes  *nodeaffinity.LazyErrorNodeSelector
-	wanted *v1.NodeSelector // the selector that nodes was compiled from
-	reason *Reason          // reason for all other nodes
+	wanted *v1.NodeSelector
+	reason *Reason // reason for all other nodes
+
+	compiled *nodeaffinity.LazyErrorNodeSelector // on first use
+	matches  cluster.NodeMatches                 // set only for the node affinity of a volume
 }
 
 // newAccessRule returns the rule for a selector. subject starts the message, for example "volume
@@ -26,7 +28,6 @@ func newAccessRule(subject string, wanted *v1.NodeSelector) *accessRule {
 
 	text := podinfo.SelectorText(wanted)
 	return &accessRule{
-		nodes:  nodeaffinity.NewLazyErrorNodeSelector(wanted),
 		wanted: wanted,
 		reason: &Reason{Term: text, TopologyKey: topologyKeyOf(wanted), Rule: subject + " only at " + text},
 	}
@@ -35,14 +36,19 @@ func newAccessRule(subject string, wanted *v1.NodeSelector) *accessRule {
 // checkAccess returns the reason of the first rule that the node fails, or nil.
 func checkAccess(all []*accessRule, n *v1.Node) *Reason {
 	for _, r := range all {
-		if r == nil {
-			continue
-		}
-		if ok, err := r.nodes.Match(n); !ok || err != nil {
+		if r != nil && !r.allows(n) {
 			return r.reason
 		}
 	}
 	return nil
+}
+
+func (r *accessRule) allows(n *v1.Node) bool {
+	if r.compiled == nil {
+		r.compiled = nodeaffinity.NewLazyErrorNodeSelector(r.wanted)
+	}
+	ok, err := r.compiled.Match(n)
+	return ok && err == nil
 }
 
 // topologyKeyOf returns the finest topology label that a selector uses, or "" if that cannot be
@@ -76,7 +82,9 @@ func AccessSelectors(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelecto
 	// candidate nodes. PreFilter returns false if the plugin has nothing to check.
 	var all []*accessRule
 	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
-		all = f.accessRulesOn(like)
+		for _, b := range f.bound {
+			all = append(all, f.accessRuleOn(like, b))
+		}
 	}
 	if f := (&volumeZone{}); f.PreFilter(c, nil) {
 		all = append(all, f.zones...)

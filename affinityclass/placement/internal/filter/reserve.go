@@ -29,7 +29,7 @@ func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, node *cluster.NodeInfo) {
 	c := o.NewCycle(r, "")
 
 	volumes := &volumeBinding{}
-	if volumes.PreFilter(c, nil) {
+	if !HasOnlyBoundClaims(c) && volumes.PreFilter(c, nil) {
 		bindings, _ := volumes.findBindings(node)
 		for _, b := range bindings {
 			needsProvisioning := b.Volume == nil

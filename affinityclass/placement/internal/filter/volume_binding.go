@@ -135,10 +135,12 @@ func (f *volumeBinding) addBoundClaim(claim *v1.PersistentVolumeClaim) *Reason {
 	}
 
 	accessRuleOf := func(pv *v1.PersistentVolume) *accessRule {
-		if pv.Spec.NodeAffinity == nil {
+		if pv.Spec.NodeAffinity == nil || pv.Spec.NodeAffinity.Required == nil {
 			return nil
 		}
-		return newAccessRule(describeVolume(claim, pv.Name)+" is", pv.Spec.NodeAffinity.Required)
+		rule := newAccessRule(describeVolume(claim, pv.Name)+" is", pv.Spec.NodeAffinity.Required)
+		rule.matches = f.VolumeMatches(rule.wanted)
+		return rule
 	}
 	b := boundClaim{plugin: cluster.VolumePlugin(pv), plain: accessRuleOf(pv)}
 	b.migrated = b.plain // unless the volume can be translated to CSI
@@ -222,9 +224,15 @@ func (f *volumeBinding) Filter(n *cluster.NodeInfo) *Reason {
 		return f.reason
 	}
 
-	f.labelsOnlyNode.Labels = n.Node.Labels
-	if reason := checkAccess(f.accessRulesOn(n), &f.labelsOnlyNode); reason != nil {
-		return reason
+	for _, b := range f.bound {
+		rule := f.accessRuleOn(n, b)
+		allows := func(n *cluster.NodeInfo) bool {
+			f.labelsOnlyNode.Labels = n.Node.Labels
+			return rule.allows(&f.labelsOnlyNode)
+		}
+		if rule != nil && !rule.matches.Of(n, allows) {
+			return rule.reason
+		}
 	}
 	if len(f.delayed) == 0 {
 		return nil
@@ -235,17 +243,13 @@ func (f *volumeBinding) Filter(n *cluster.NodeInfo) *Reason {
 	return reason
 }
 
-// accessRulesOn returns the access rules of the bound volumes, in their CSI form where the node has
-// migrated the plugin.
-func (f *volumeBinding) accessRulesOn(n *cluster.NodeInfo) []*accessRule {
-	all := make([]*accessRule, len(f.bound))
-	for i, b := range f.bound {
-		all[i] = b.plain
-		if b.plugin != "" && cluster.Migrated(f.Storage.Node(n.Name), b.plugin) {
-			all[i] = b.migrated
-		}
+// accessRuleOn returns the access rule of a bound volume, in its CSI form if the node has migrated the plugin. It is nil if
+// every node has access.
+func (f *volumeBinding) accessRuleOn(n *cluster.NodeInfo, b boundClaim) *accessRule {
+	if b.plugin != "" && cluster.Migrated(f.Storage.Node(n.Name), b.plugin) {
+		return b.migrated
 	}
-	return all
+	return b.plain
 }
 
 func claimReason(claim *v1.PersistentVolumeClaim, problem string) *Reason {
