@@ -26,6 +26,12 @@ type addedTerm struct {
 const anyNamespace = "*"
 
 func (a *addedPods) add(p *Placed) {
+	a.index(p)
+	a.bySlot[p.Node.Slot] = append(a.bySlot[p.Node.Slot], p)
+}
+
+// index is the part of add that does not depend on the Pod's node.
+func (a *addedPods) index(p *Placed) {
 	if a.byNamespace == nil {
 		*a = addedPods{byNamespace: map[string][]*Placed{}, bySlot: map[int32][]*Placed{}, terms: map[string][]addedTerm{}}
 		a.resetIndexes()
@@ -33,7 +39,6 @@ func (a *addedPods) add(p *Placed) {
 	namespace := p.Group.In.Name
 	a.all = append(a.all, p)
 	a.byNamespace[namespace] = append(a.byNamespace[namespace], p)
-	a.bySlot[p.Node.Slot] = append(a.bySlot[p.Node.Slot], p)
 	for _, t := range p.Extra.Terms {
 		selected := selectedNamespace(t.Term)
 		a.terms[selected] = append(a.terms[selected], addedTerm{t, p})
