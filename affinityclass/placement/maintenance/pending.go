@@ -10,7 +10,7 @@ import (
 // This file finds the pending Pods that can take capacity from the evicted Pods. A Pod that fits on
 // no node stays pending throughout the plan, and must not make the plan uncertain.
 //
-// For each step, buildStep first calls recordPendingHosts. competingRequests and appendRivals then read its
+// For each step, buildStep first calls recordPendingHosts. competingRequests and pendingRivals then read its
 // result. A request is a Pod or Machine to be scheduled, and a host is a node that might fit it.
 
 // pendingPod is an entry of Question.Waiting, with its hosts so far.
@@ -44,6 +44,10 @@ func (b *planBuilder) findRoomForPending() {
 
 // recordPendingHosts adds the nodes that could take each pending Pod during step g to its hosts.
 func (b *planBuilder) recordPendingHosts(g int) {
+	if !slices.ContainsFunc(b.pending, func(p pendingPod) bool { return len(p.untested) > 0 }) {
+		return
+	}
+
 	others := slices.Concat(b.evictedRequests(b.evictedSoFar), b.Waiting)
 	othersIn := map[string][]*placement.Request{}
 	for _, other := range others {
@@ -102,9 +106,9 @@ func (b *planBuilder) competingRequests() []*placement.Request {
 	return competing
 }
 
-// appendRivals appends the pending Pods that could keep a replacement off one of its hosts: by running
+// pendingRivals returns the pending Pods that could keep a replacement off one of its hosts: by running
 // there, or through a constraint that covers several nodes.
-func (b *planBuilder) appendRivals(rivals []*placement.Request, replacement *placement.Request, hosts []string) []*placement.Request {
+func (b *planBuilder) pendingRivals(replacement *placement.Request, hosts []string) (rivals []*placement.Request) {
 	// With any of these, a Pod on a different node can affect where the replacement fits.
 	crossesNodes := len(replacement.RequiredAffinity)+len(replacement.RequiredAntiAffinity)+len(replacement.Spread)+
 		len(replacement.Volumes)+len(replacement.Claims) > 0

@@ -48,6 +48,9 @@ type Plan struct {
 	// Competing is the number of pending Pods that could take capacity during the plan. The other
 	// pending Pods fit on no node.
 	Competing int
+	// IfRolling is the plan that Question.Rolling would give. It is nil if that is set, or if Given leaves at least as many
+	// Pods without room as Cost, so that the waiting nodes have no capacity to add.
+	IfRolling *Plan
 }
 
 // Step describes the nodes that are maintained at the same time.

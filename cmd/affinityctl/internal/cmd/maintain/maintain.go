@@ -97,9 +97,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	var rollingNotes []string
-	// Given is the cost of draining in the user's order and cordoning each node only at its turn. If that
-	// leaves fewer Pods without room, the waiting nodes have capacity that --rolling would use.
-	if !o.Rolling && plan.Cost.WithoutRoom() > plan.Given.WithoutRoom() {
+	if plan.IfRolling != nil {
 		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
 	removedTaints := findRemovedTaints(q)
@@ -110,15 +108,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	report := newReport(plan, predictor, o.Parallel, nodes.done, unread, notes)
 	report.removedTaints = removedTaints
 
-	// 5. Sum it up. Try --rolling before recommending it, because moving a Pod twice can fail its Job.
+	// 5. Sum it up. Check the rolling plan before recommending it, because moving a Pod twice can fail its Job.
 	s := &summarizer{report: report, question: q, predictor: predictor, isRolling: o.Rolling}
-	if len(rollingNotes) > 0 {
-		q.Rolling = true
-		rolling, err := maintenance.Make(q)
-		if err != nil {
-			return nil, err
-		}
-		s.rolling = newReport(rolling, predictor, o.Parallel, nil, nil, nil)
+	if plan.IfRolling != nil {
+		s.rolling = newReport(plan.IfRolling, predictor, o.Parallel, nil, nil, nil)
 	}
 	report.Summary = s.summarize(unread)
 	if o.Rolling {
