@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -68,6 +69,18 @@ func (s selection) withoutExcluded(src *source.Source, all []*corev1.Namespace) 
 		return nil, fmt.Errorf("the selector %q matches only namespaces that are never governed", s.selector)
 	}
 	return kept, nil
+}
+
+// findNamespaces returns the named Namespaces of a State. It fails if one was deleted since the command started.
+func findNamespaces(read *state.State, names []string) ([]*corev1.Namespace, error) {
+	found := make([]*corev1.Namespace, len(names))
+	for i, name := range names {
+		var exists bool
+		if found[i], exists = state.Object[*corev1.Namespace](read, state.Namespace, client.ObjectKey{Name: name}); !exists {
+			return nil, fmt.Errorf("namespace %s not found", name)
+		}
+	}
+	return found, nil
 }
 
 func getNamespace(ctx context.Context, cluster *source.Cluster, name string) (*corev1.Namespace, error) {

@@ -42,6 +42,7 @@ type Report struct {
 	BlockedBy []string `json:"blockedBy,omitempty"`
 
 	changed         bool // this command has set a label
+	hasReleases     bool // a step may upgrade HelmReleases
 	hasInjectLabel  bool // injection is on by the label, and not only by a chart value
 	injectBlocked   bool // injection was asked for, but something must be fixed first
 	unlabelled      bool // the chart value platformNamespaces.all governs the namespace, which has no enforce label

@@ -56,30 +56,36 @@ func removeAnnotations(ctx context.Context, c client.Client, namespace string, a
 	return nil
 }
 
-// findRemaining returns the changes that remove the class from the workloads of a namespace. The command does
-// not make them, because those annotations come from the authors' manifests. They have no commands or patches,
-// because removing a class can restart Pods, or get them denied while the namespace is still governed.
-func findRemaining(ctx context.Context, src *source.Source, namespace string) (fixes []fix.Fix, _ error) {
+// findRemaining sets Remaining in the report of each plan: the changes that remove the class from its workloads. The
+// command does not make them, because those annotations come from the authors' manifests. They have no commands or
+// patches, because removing a class can restart Pods, or get them denied while the namespace is still governed.
+func findRemaining(ctx context.Context, src *source.Source, plans []*undoPlan) error {
+	if len(plans) == 0 {
+		return nil
+	}
+
 	// Errors of loading and of scanning are handled alike.
-	in, err := src.LoadInventory(ctx, source.InventoryOptions{Namespace: &namespace, SkipEvents: true})
+	in, err := loadForUndo(ctx, src, namespacesOf(plans))
 	var scanned *scan.Scan
 	if err == nil {
 		scanned, err = in.Scan(ctx, in.Evaluator)
 	}
 	if exit.CodeOf(err) == exit.CodeUnavailable && ctx.Err() == nil { // undoing must work after the CRDs are gone
 		fmt.Fprintln(src.Stderr, "warning: could not determine whether workloads name a class:", output.Line(err.Error()))
-		return nil, nil
+		return nil
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 
+	byNamespace := map[string][]fix.Fix{}
 	for _, record := range scanned.Workloads {
-		if record.Object.Namespace == namespace {
-			fixes = append(fixes, classRemovals(record)...)
-		}
+		byNamespace[record.Object.Namespace] = append(byNamespace[record.Object.Namespace], classRemovals(record)...)
 	}
-	return fixes, nil
+	for _, plan := range plans {
+		plan.report.Remaining = byNamespace[plan.namespace.Name]
+	}
+	return nil
 }
 
 // classRemovals returns a fix for each place in which a workload names a class or keeps an injection.
