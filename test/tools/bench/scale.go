@@ -27,10 +27,27 @@ type scaleSize struct {
 	pairs                  int // how often each program runs in a comparison
 }
 
-// measureScale measures each subject in a small cluster, grows the cluster, and measures them again. If
-// statusBaseline names another build of affinityctl, it also compares the two.
-func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (err error) {
-	cp, err := controlplane.Start(ctx, controlplane.Options{Components: controlplane.APIOnly()})
+// measureScale measures each subject in a small and in a large cluster. If statusBaseline names another build of
+// affinityctl, it also compares the two in the large one.
+func measureScale(ctx context.Context, size scaleSize, statusBaseline string) error {
+	run := &scaleRun{scaleSize: size, statusBaseline: statusBaseline, small: map[string]usage{}}
+	for _, nodes := range slices.Compact([]int{size.smallNodes, max(size.smallNodes, size.largeNodes)}) {
+		if err := run.measureCluster(ctx, nodes); err != nil {
+			return fmt.Errorf("with %d nodes: %w", nodes, err)
+		}
+	}
+	return nil
+}
+
+type scaleRun struct {
+	scaleSize
+	statusBaseline string
+	small          map[string]usage // the results in the small cluster, by subject
+}
+
+// measureCluster fills a new cluster, and measures it. The last subjects uninstall the server, so no cluster is reused.
+func (r *scaleRun) measureCluster(ctx context.Context, nodes int) (err error) {
+	cp, err := controlplane.Start(ctx, controlplane.Options{Components: controlplane.APIOnly(), Audit: true})
 	if err != nil {
 		return err
 	}
@@ -39,15 +56,40 @@ func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (e
 	if err != nil {
 		return err
 	}
+	if err := c.fill(ctx, nodes); err != nil {
+		return err
+	}
 	ctl, err := controlplane.Binary("affinityctl")
 	if err != nil {
 		return err
 	}
+
+	if err := r.compareWithSmall(ctx, c, ctl, nodes); err != nil {
+		return err
+	}
+	isLargest := nodes >= r.largeNodes
+	if isLargest && r.statusBaseline != "" {
+		if err := c.compareStatus(ctx, ctl, r.statusBaseline, r.pairs); err != nil {
+			return err
+		}
+	}
+	if err := c.measureAdoption(ctx, ctl, r.runs); err != nil {
+		return err
+	}
+	if isLargest {
+		if err := c.measureMovingNamespace(ctx, ctl, r.scaleSize); err != nil {
+			return err
+		}
+	}
+	return c.measureUninstall(ctx, ctl, r.runs)
+}
+
+// compareWithSmall prints the cost of the server and of the commands that read the cluster, and how it has grown.
+func (r *scaleRun) compareWithSmall(ctx context.Context, c *scaleCluster, ctl string, nodes int) error {
 	kubectl, err := controlplane.Binary("kubectl")
 	if err != nil {
 		return err
 	}
-
 	subjects := []struct {
 		name    string
 		runs    int
@@ -57,43 +99,30 @@ func measureScale(ctx context.Context, size scaleSize, statusBaseline string) (e
 		// collect. Frequent collections show the memory that it needs.
 		{"server until ready, GOGC=20", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20") }},
 		{"server until ready, no streamed lists", 1, func() (usage, error) { return c.restartServer(ctx, "GOGC=20", "KUBE_FEATURE_WatchListClient=false") }},
-		{"server until ready", size.runs, func() (usage, error) { return c.restartServer(ctx) }},
-		{"affinityctl status", size.runs, func() (usage, error) { return c.runStatus(ctx, ctl) }},
-		{"affinityctl audit -A", size.runs, func() (usage, error) { return c.runAudit(ctx, ctl) }},
+		{"server until ready", r.runs, func() (usage, error) { return c.restartServer(ctx) }},
+		{"affinityctl status", r.runs, func() (usage, error) { return c.runStatus(ctx, ctl) }},
+		{"affinityctl audit -A", r.runs, func() (usage, error) { return c.runAudit(ctx, ctl) }},
 		{"kubectl get pods -A -o json", 1, func() (usage, error) { return c.run(ctx, nil, kubectl, "get", "pods", "-A", "-o", "json") }},
 	}
-	small := make([]usage, len(subjects))
-	for _, nodes := range slices.Compact([]int{size.smallNodes, max(size.smallNodes, size.largeNodes)}) {
-		if err := c.grow(ctx, nodes); err != nil {
-			return err
-		}
-		fmt.Printf("%d nodes and %d Pods of %d bytes\n", nodes, c.pods(), c.podBytes)
-		table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-		for i, subject := range subjects {
-			u, err := medianRun(subject.runs, subject.measure)
-			if err != nil {
-				return fmt.Errorf("%s: %w", subject.name, err)
-			}
-			fmt.Fprintf(table, "  %s\t%.2f s\t%.2f s CPU\t%.0f MiB", subject.name, u.wall.Seconds(), u.cpu.Seconds(), u.peakMiB)
-			if nodes == size.smallNodes {
-				small[i] = u
-			} else {
-				perNode := (u.peakMiB - small[i].peakMiB) / float64(nodes-size.smallNodes)
-				fmt.Fprintf(table, "\tCPU grew %.1f times\t%.0f MiB extrapolated to %d nodes", u.cpu.Seconds()/small[i].cpu.Seconds(), u.peakMiB+perNode*float64(maxNodes-nodes), maxNodes)
-			}
-			fmt.Fprintln(table)
-		}
-		if err := table.Flush(); err != nil {
-			return err
-		}
-	}
 
-	if statusBaseline != "" {
-		if err := c.compareStatus(ctx, ctl, statusBaseline, size.pairs); err != nil {
-			return err
+	fmt.Printf("%d nodes and %d Pods of %d bytes\n", nodes, c.pods(), c.podBytes)
+	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	for _, subject := range subjects {
+		u, err := medianRun(subject.runs, subject.measure)
+		if err != nil {
+			return fmt.Errorf("%s: %w", subject.name, err)
 		}
+		fmt.Fprintf(table, "  %s\t%.2f s\t%.2f s CPU\t%.0f MiB", subject.name, u.wall.Seconds(), u.cpu.Seconds(), u.peakMiB)
+		if nodes == r.smallNodes {
+			r.small[subject.name] = u
+		} else {
+			small := r.small[subject.name]
+			perNode := (u.peakMiB - small.peakMiB) / float64(nodes-r.smallNodes)
+			fmt.Fprintf(table, "\tCPU grew %.1f times\t%.0f MiB extrapolated to %d nodes", u.cpu.Seconds()/small.cpu.Seconds(), u.peakMiB+perNode*float64(maxNodes-nodes), maxNodes)
+		}
+		fmt.Fprintln(table)
 	}
-	return c.measureAdoption(ctx, ctl, size)
+	return table.Flush()
 }
 
 // compareStatus runs status with both programs in turn, so that a change in the machine's speed affects both.
@@ -120,25 +149,6 @@ func (c *scaleCluster) compareStatus(ctx context.Context, ctl, baseline string, 
 	return nil
 }
 
-// measureAdoption compares status with the adoption of a namespace in which every workload would move.
-func (c *scaleCluster) measureAdoption(ctx context.Context, ctl string, size scaleSize) error {
-	const namespace = "moving"
-	if err := c.addMovingNamespace(ctx, namespace, size); err != nil {
-		return fmt.Errorf("fill namespace %s: %w", namespace, err)
-	}
-	status, err := medianRun(size.runs, func() (usage, error) { return c.runStatus(ctx, ctl) })
-	if err != nil {
-		return fmt.Errorf("affinityctl status: %w", err)
-	}
-	adopt, err := medianRun(size.runs, func() (usage, error) { return c.runAdopt(ctx, ctl, namespace, size.adoptedWorkloads) })
-	if err != nil {
-		return fmt.Errorf("affinityctl adopt: %w", err)
-	}
-	fmt.Printf("affinityctl adopt, %d workloads: %.2f s, %.2f s CPU, %.0f MiB; %.2f times the %.2f s of status\n",
-		size.adoptedWorkloads, adopt.wall.Seconds(), adopt.cpu.Seconds(), adopt.peakMiB, adopt.wall.Seconds()/status.wall.Seconds(), status.wall.Seconds())
-	return nil
-}
-
 // restartServer replaces the server, and returns the usage of the new one until it is ready.
 func (c *scaleCluster) restartServer(ctx context.Context, env ...string) (usage, error) {
 	cp, process := c.platform.ControlPlane, c.server
@@ -157,14 +167,15 @@ func (c *scaleCluster) restartServer(ctx context.Context, env ...string) (usage,
 	return readUsage(pid, start)
 }
 
-// run measures the program at path as the administrator. stdout may be nil.
+// run measures the program at path as the administrator. stdout may be nil. The usage is valid if the program ran,
+// whatever its exit status.
 func (c *scaleCluster) run(ctx context.Context, stdout io.Writer, path string, args ...string) (usage, error) {
 	var stderr bytes.Buffer
 	command, cp := exec.CommandContext(ctx, path, args...), c.platform.ControlPlane
 	command.Env, command.Stdout, command.Stderr = append(os.Environ(), "KUBECONFIG="+cp.Kubeconfig(), "HOME="+cp.Dir()), stdout, &stderr
 	u, err := runCommand(command)
 	if err != nil {
-		return usage{}, fmt.Errorf("%w\n%.4000s", err, &stderr)
+		return u, fmt.Errorf("%w\n%.4000s", err, &stderr)
 	}
 	return u, nil
 }

@@ -8,12 +8,14 @@ import (
 	"io"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/protobuf"
 	"k8s.io/apimachinery/pkg/types"
@@ -23,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
@@ -36,11 +39,16 @@ const (
 	podsPerNode           = 30
 	replicas              = 10
 	workloadsPerNamespace = 10
+
+	teamLabel = "example.com/team" // on each namespace that fill adds
 )
+
+func teamName(n int) string { return fmt.Sprint("team-", n) }
 
 type scaleCluster struct {
 	platform *platform.Platform
 	server   controlplane.Process
+	chart    []*unstructured.Unstructured // the objects that install has applied
 	// originals holds the first Namespace of each zone and its objects, owners first.
 	originals [zones][]client.Object
 	placed    [zones]int // number of Pods
@@ -68,7 +76,7 @@ func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scale
 // install is like platform.Install, but keeps the server's process, so that it can restart with another environment.
 func (c *scaleCluster) install(ctx context.Context, options platform.Options) error {
 	p := c.platform
-	prerequisites, err := options.Render(ctx, "rbac/*", "policy/*")
+	prerequisites, err := options.Render(ctx, "rbac/*", "policy/*", "readers/*")
 	if err != nil {
 		return err
 	}
@@ -97,16 +105,52 @@ func (c *scaleCluster) install(ctx context.Context, options platform.Options) er
 	if err := p.Point(ctx, p.URL, webhooks...); err != nil {
 		return err
 	}
+	c.chart = slices.Concat(webhooks, prerequisites)
 	return p.Enforced(ctx)
 }
 
-// grow adds nodes, and namespaces whose Pods fill them.
-func (c *scaleCluster) grow(ctx context.Context, nodes int) error {
-	if err := c.addNodes(ctx, nodes-c.nodes); err != nil {
+// uninstall does the work of Helm and of the garbage collector.
+func (c *scaleCluster) uninstall(ctx context.Context) error {
+	api := c.platform.Client
+	if err := c.platform.ControlPlane.Terminate(platform.Server); err != nil {
+		return err
+	}
+	for _, object := range c.chart {
+		if err := api.Delete(ctx, object); client.IgnoreNotFound(err) != nil {
+			return err
+		}
+	}
+
+	var published v1alpha1.NamespaceAffinityList
+	if err := api.List(ctx, &published); err != nil {
+		return err
+	}
+	for i := range published.Items {
+		if err := api.Delete(ctx, &published.Items[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setMode sets the enforce label of the first namespaces that fill has added.
+func (c *scaleCluster) setMode(ctx context.Context, namespaces int, mode policy.Mode) error {
+	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata": {"labels": {%q: %q}}}`, policy.EnforceLabel, mode))
+	for n := range namespaces {
+		if err := c.platform.Client.Patch(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: teamName(n)}}, patch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fill adds nodes, and namespaces whose Pods fill them.
+func (c *scaleCluster) fill(ctx context.Context, nodes int) error {
+	if err := c.addNodes(ctx, nodes); err != nil {
 		return err
 	}
 	for ; c.pods() < nodes*podsPerNode; c.namespaces++ {
-		add, name := c.copyNamespace, fmt.Sprint("team-", c.namespaces)
+		add, name := c.copyNamespace, teamName(c.namespaces)
 		if c.namespaces < zones {
 			add = c.createNamespace
 		}
@@ -116,7 +160,7 @@ func (c *scaleCluster) grow(ctx context.Context, nodes int) error {
 	}
 	return wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, 3*time.Minute, true, func(ctx context.Context) (bool, error) {
 		var cached corev1.PodList // by the API server
-		err := c.platform.Client.List(ctx, &cached, &client.ListOptions{Namespace: fmt.Sprint("team-", c.namespaces-1), Raw: &metav1.ListOptions{ResourceVersion: "0"}})
+		err := c.platform.Client.List(ctx, &cached, &client.ListOptions{Namespace: teamName(c.namespaces - 1), Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 		return len(cached.Items) == workloadsPerNamespace*replicas, err
 	})
 }
@@ -132,7 +176,7 @@ func (c *scaleCluster) addNodes(ctx context.Context, count int) error {
 }
 
 // addMovingNamespace adds a namespace whose Pods run on new nodes of the first zone, and then makes the second
-// its default class. The cluster must not grow afterwards.
+// its default class.
 func (c *scaleCluster) addMovingNamespace(ctx context.Context, name string, size scaleSize) error {
 	if err := c.addNodes(ctx, size.smallNodes); err != nil {
 		return err
@@ -162,8 +206,9 @@ func (c *scaleCluster) nextNode(zone int) string {
 // createNamespace creates a namespace whose default class is a zone. In the first zone, it is also restricted.
 func (c *scaleCluster) createNamespace(ctx context.Context, name string, zone int) error {
 	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{policy.DefaultClassAnnotation: zoneName(zone)}}}
+	object.Labels = map[string]string{teamLabel: "true"}
 	if zone == 0 {
-		object.Labels = map[string]string{policy.EnforceLabel: string(policy.Deny)}
+		object.Labels[policy.EnforceLabel] = string(policy.Deny)
 		object.Annotations[policy.AllowedClassesAnnotation] = zoneName(zone)
 	}
 
