@@ -140,4 +140,9 @@ func TestAssured_CachedAttachmentsFollowChanges(t *testing.T) {
 			t.Error("the volume of a placed Pod does not count")
 		}
 	}
+
+	full.Place(requests["rival"], "n")
+	if hosts := full.Possible(requests["own"], nil); len(hosts) > 0 {
+		t.Errorf("a fourth volume fits on %v", hosts)
+	}
 }
