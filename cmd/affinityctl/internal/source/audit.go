@@ -25,8 +25,6 @@ type AuditOptions struct {
 	RequireNodes bool
 	// UnreadAsResults also records unreadable Nodes for PolicyReports, which have no notes.
 	UnreadAsResults bool
-	// DryRun sends next Pods to the API server as dry runs, if another admission plugin seems to change them.
-	DryRun bool
 }
 
 // LoadForAudit reads the snapshot or the cluster. A snapshot has no current namespace, so it is audited as a
@@ -53,7 +51,6 @@ func (s *Source) LoadForAudit(ctx context.Context, o AuditOptions, keepPods bool
 		Namespace:  &namespace,
 		Mode:       o.Mode,
 		SkipEvents: o.Inject != nil, // they describe the present policy
-		DryRun:     o.DryRun,
 		Keep:       func(*lineage.Object) bool { return keepPods },
 	}
 	if o.RequireNodes {
