@@ -307,3 +307,24 @@ func TestMaintain_PendingPodCountsOnlyWhereItFits(t *testing.T) {
 		}
 	}
 }
+
+// The default spread counts the Pods of the same ReplicaSet, and not all that have the same template hash.
+func TestDrain_SpreadsByTheSelectorOfTheController(t *testing.T) {
+	t.Parallel()
+	const (
+		node      = "{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {kubernetes.io/hostname: %[1]s}}, status: {allocatable: {cpu: '%d', pods: '9'}}}\n---\n"
+		neighbour = "{apiVersion: v1, kind: Pod, metadata: {name: neighbour, namespace: shop, labels: {app: %s, pod-template-hash: h}}, spec: {nodeName: large, containers: [{name: main}]}}"
+		labels    = "{app: app, pod-template-hash: h}"
+	)
+	set := strings.Replace(controller("ReplicaSet", cpu("1"), "replicas: 1, selector: {matchLabels: "+labels+"}", ""), "labels: {app: app}", "labels: "+labels, 1)
+	cluster := fmt.Sprintf(node, "n1", 4) + fmt.Sprintf(node, "small", 4) + fmt.Sprintf(node, "large", 64) +
+		namespace("shop", "", "") + set + running("ReplicaSet", "labels: "+labels, cpu("1"))
+
+	for app, want := range map[string]string{"app": "small", "other": "large"} {
+		var report drain.Report
+		clitest.InvokeJSON(t, cluster+fmt.Sprintf(neighbour, app), &report, "drain", "n1", "--snapshot", "-")
+		if len(report.Elsewhere) != 1 || report.Elsewhere[0].Node != want {
+			t.Errorf("beside a Pod of %s: got %+v, want the node %s", app, report.Elsewhere, want)
+		}
+	}
+}

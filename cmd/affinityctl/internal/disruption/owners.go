@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	kjson "sigs.k8s.io/json"
@@ -110,6 +111,27 @@ func (o *Owners) decode(key Key) (*Owner, error) {
 		return nil, ErrOwnerAbsent
 	}
 	return &Owner{Fields: fields, Metadata: object.ObjectMeta}, nil
+}
+
+// spreadSelectorOf returns the selector of a Pod's ReplicaSet or StatefulSet, if that was read. kube-scheduler spreads the
+// matching Pods by default. The selector that is otherwise inferred from the Pod can match those of other workloads.
+func (o *Owners) spreadSelectorOf(pod *corev1.Pod) (_ labels.Selector, isKnown bool) {
+	key, _ := ControllerKey(pod)
+	d := o.Objects[key]
+	if d == nil || key.GroupKind != inventory.ReplicaSet && key.GroupKind != inventory.StatefulSet {
+		return nil, false
+	}
+
+	var controller struct {
+		Spec struct {
+			Selector *metav1.LabelSelector `json:"selector"`
+		} `json:"spec"`
+	}
+	if err := controllerfields.Decode(d.JSON, &controller); err != nil || controller.Spec.Selector == nil {
+		return nil, false
+	}
+	selector, err := metav1.LabelSelectorAsSelector(controller.Spec.Selector)
+	return selector, err == nil
 }
 
 // IsJob reports whether the controller is a Job.

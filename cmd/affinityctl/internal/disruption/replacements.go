@@ -134,6 +134,9 @@ func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
 	// Recreated copies the request without its UID and node, as for a new Pod. A template may set the node, though.
 	request = request.Recreated()
 	request.NodeName = pod.Spec.NodeName
+	if selector, isKnown := p.owners.spreadSelectorOf(evicted); isKnown {
+		request.Controlled = selector
+	}
 
 	// admission.Unread lists what admission needed and could not read, and any entry makes the result uncertain.
 	// Drop the entry for PriorityClasses if the replacement has the same class as the evicted Pod, because
