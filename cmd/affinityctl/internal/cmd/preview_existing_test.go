@@ -88,7 +88,7 @@ func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 		{[]string{"pod/db", "--pending"}, "specify only one of"},
 		{[]string{"pod/db", "-f", clitest.WebManifest}, "specify only one of"},
 		{[]string{"--pending", "--elsewhere"}, "--elsewhere requires pod/NAME"},
-		{[]string{"pod/db", "-n", "shop", "--replicas", "2"}, "--replicas requires -f"},
+		{[]string{"pod/db", "-n", "shop", "--replicas", "2"}, "--replicas applies only to manifests"},
 	} {
 		code, _, errs := clitest.Invoke(t, "", append([]string{"preview", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
 		if code != 2 || !strings.Contains(errs, tt.want) {

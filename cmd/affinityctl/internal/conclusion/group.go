@@ -252,16 +252,6 @@ func mergeEdits(shared *fix.Fix, all []fix.Fix) bool {
 	return canJoin || len(commands) == 1
 }
 
-// fixText formats the fixes of the group.
-func (g Group) fixText(width int) string {
-	advice, isPartial := g.Advice()
-	text := output.Fix(advice.Fixes, "  ", width)
-	if isPartial {
-		text += "  -o yaml has the fix for each of them\n"
-	}
-	return text
-}
-
 // Entries formats an entry for each group. The causes that only one object has share that object's entry.
 func Entries(groups []Group, width int) []string {
 	type entryKey struct {
@@ -285,40 +275,73 @@ func Entries(groups []Group, width int) []string {
 	})
 }
 
-// Entry formats a group of conclusions after a label: the heading, the names, the cause and the fixes.
+// Describe words a group of conclusions: the heading, the names, the cause and the fixes.
+func (g Group) Describe() output.Entry {
+	if first := g[0]; len(g) == 1 {
+		return describe(cmp.Or(first.Title, Name(first.Object))+": ", first.Total, first.Conclusion)
+	}
+
+	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g.Heading(), Lines: []string{strings.TrimSpace(g.Names("  "))}}
+	advice, isPartial := g.Advice()
+	if advice.Problem != "" {
+		entry.Lines = append(entry.Lines, advice.Problem)
+	}
+	entry.Fixes, entry.IsPartial = advice.Fixes, isPartial
+	return entry
+}
+
+// DescribeAll words each group. If several causes of one object have the same fix, only the first keeps it.
+func DescribeAll(groups []Group) []output.Entry {
+	type objectFix struct {
+		object inventory.Object
+		fix    string
+	}
+	seen := map[objectFix]bool{}
+
+	return output.MapSlice(groups, func(g Group) output.Entry {
+		entry := g.Describe()
+		if len(g) == 1 {
+			key := objectFix{g[0].Object, entry.FixText(0)}
+			if seen[key] {
+				entry.Fixes = nil
+			}
+			seen[key] = true
+		}
+		return entry
+	})
+}
+
+// Entry formats the result of Describe after a label.
 func (g Group) Entry(label string, width int) string {
 	if len(g) == 1 {
 		return objectEntry(label, g, width)
 	}
-
-	text := output.Wrap(label+g.Heading(), width, 4) + output.Wrap(g.Names("  "), width, 4)
-	if advice, _ := g.Advice(); advice.Problem != "" {
-		text += output.WrapClauses("  "+advice.Problem, width, 4)
-	}
-	return text + g.fixText(width)
+	entry := g.Describe()
+	entry.Heading = label + entry.Heading
+	return formatEntry(&entry, width)
 }
 
 // objectEntry formats Points that are all about one object.
 func objectEntry(label string, points []Point, width int) string {
 	first := points[0]
 	conclusions := output.MapSlice(points, func(p Point) scan.Conclusion { return p.Conclusion })
-	return Entry(label+cmp.Or(first.Title, Name(first.Object)), first.Total, conclusions, width) + first.detailText(width)
+	return Entry(label+cmp.Or(first.Title, Name(first.Object)), first.Total, conclusions, width) + formatLines(first.Details, width)
 }
 
-func (p Point) detailText(width int) (text string) {
-	for _, line := range p.Details {
-		text += output.WrapClauses("  "+line, width, 4)
-	}
-	return text
-}
-
-// Statement is like Entry for findings whose Problem is a whole sentence that names the object.
-func (g Group) Statement(label string, width int) string {
-	text := output.WrapClauses(label+g[0].Problem, width, 2) + g[0].detailText(width)
+// DescribeStatement is like Describe for findings whose Problem is a whole sentence that names the object.
+func (g Group) DescribeStatement() output.Entry {
+	advice, isPartial := g.Advice()
+	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g[0].Problem, Lines: slices.Clone(g[0].Details), Fixes: advice.Fixes, IsPartial: isPartial}
 	if len(g) > 1 && g[0].Object.Name != "" {
-		text += output.Wrap(g[1:].Names(SameHolds), width, 4)
+		entry.Lines = append(entry.Lines, strings.TrimSpace(g[1:].Names(SameHolds)))
 	}
-	return text + g.fixText(width)
+	return entry
+}
+
+// Statement formats the result of DescribeStatement after a label.
+func (g Group) Statement(label string, width int) string {
+	entry := g.DescribeStatement()
+	return output.WrapClauses(label+entry.Heading, width, 2) + formatLines(entry.Lines, width) + entry.FixText(width)
 }
 
 // Statements formats the Statement of each group.

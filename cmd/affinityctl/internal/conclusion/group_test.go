@@ -125,3 +125,17 @@ func TestGroupNames_FitOnOneLine(t *testing.T) {
 		t.Errorf("got %d characters: %s", len(line), line)
 	}
 }
+
+func TestDescribeAll_ShowsFixOnceForEachObject(t *testing.T) {
+	group := func(name, problem string) Group {
+		advice := advise.Advice{Problem: problem, Fixes: []fix.Fix{{Text: "grant the class"}}}
+		return Group{{Object: inventory.Object{Name: name}, Conclusion: scan.Conclusion{Advice: advice}}}
+	}
+
+	entries := DescribeAll([]Group{group("web", "first"), group("web", "second"), group("db", "first")})
+	for i, want := range []int{1, 0, 1} {
+		if got := len(entries[i].Fixes); got != want {
+			t.Errorf("entry %d has %d fixes, want %d", i, got, want)
+		}
+	}
+}

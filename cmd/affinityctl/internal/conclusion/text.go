@@ -136,6 +136,14 @@ const UnreadHeadline = "Some input could not be read; no problems were found in 
 // that every workload is shown to run: a DaemonSet without any node also gives that headline.
 func Headline(all []scan.Conclusion) string { return HeadlineWith(all, all, 0) }
 
+// HeadlineSeverity returns the severity of a Headline. It is Blocking only if the Headline reports problems.
+func HeadlineSeverity(all []scan.Conclusion) output.Severity {
+	if Fails(all...) {
+		return output.Blocking
+	}
+	return max(SeverityOf(all...), output.Uncertain)
+}
+
 // HeadlineWith is like Headline for a report that lists only some workloads, and has findings about other objects. It counts those only if some
 // workload is not shown to run.
 func HeadlineWith(all, listed []scan.Conclusion, findings int) string {
@@ -156,19 +164,37 @@ func Entry(title string, pods int, points []scan.Conclusion, width int) string {
 	printedFixes := map[string]bool{}
 	prefix := title + ": "
 	for _, c := range points {
-		b.WriteString(output.Wrap(prefix+phraseFor(c, affectedPods(c.Pods, pods)), width, 4))
-		if c.Problem != "" {
-			b.WriteString(output.WrapClauses("  "+c.Problem, width, 4))
+		entry := describe(prefix, pods, c)
+		fix := entry.FixText(width)
+		if printedFixes[fix] {
+			entry.Fixes = nil
 		}
+		printedFixes[fix] = true
 
-		fix := output.Fix(c.Fixes, "  ", width)
-		if !printedFixes[fix] {
-			b.WriteString(fix)
-			printedFixes[fix] = true
-		}
+		b.WriteString(formatEntry(&entry, width))
 		prefix = "  also: "
 	}
 	return b.String()
+}
+
+// describe words one point about a workload that has a number of Pods.
+func describe(prefix string, pods int, c scan.Conclusion) output.Entry {
+	entry := output.Entry{Severity: SeverityOf(c), Heading: prefix + phraseFor(c, affectedPods(c.Pods, pods)), Fixes: c.Fixes}
+	if c.Problem != "" {
+		entry.Lines = []string{c.Problem}
+	}
+	return entry
+}
+
+func formatEntry(e *output.Entry, width int) string {
+	return output.Wrap(e.Heading, width, 4) + formatLines(e.Lines, width) + e.FixText(width)
+}
+
+func formatLines(lines []string, width int) (text string) {
+	for _, line := range lines {
+		text += output.WrapClauses("  "+line, width, 4)
+	}
+	return text
 }
 
 // affectedPods names the Pods that a point is about. A point that affects no existing Pod is about future ones.
@@ -189,6 +215,23 @@ func Verdict(kind review.Kind) string {
 		return "no class"
 	}
 	return string(kind)
+}
+
+// VerdictLabel returns a verdict with its severity. Allowed is not Safe, because an admitted Pod may find no node.
+func VerdictLabel(kind review.Kind) output.Label {
+	label := output.Label{Severity: output.Uncertain, Text: Verdict(kind)}
+	switch kind {
+	case review.Denied:
+		label.Severity = output.Blocking
+	case review.Allowed, review.NotGoverned:
+		label.Severity = output.Harmless
+	}
+	return label
+}
+
+// Label returns the Phrase of a conclusion with its severity.
+func Label(c scan.Conclusion) output.Label {
+	return output.Label{Severity: SeverityOf(c), Text: Phrase(c)}
 }
 
 // CountPhrase returns the words that follow a number of workloads with a conclusion, such as "would be denied".

@@ -28,10 +28,13 @@ func NewClassAccess(st *state.State) ClassAccess {
 // MayUse reports whether a namespace may name a class and use its nodes.
 func (a ClassAccess) MayUse(namespace, name string) bool {
 	policies := a.state.Policy()
+	class, err := policies.Class(name)
+	if err == nil && isExcluded(a.state, namespace) { // the server never sees its Pods
+		return true
+	}
 
 	// A list of allowed classes grants a reserved class only in a governed namespace.
 	settings, _ := policies.Namespace(namespace)
-	class, err := policies.Class(name)
 	needsGrant := err == nil && settings.Mode == "" && len(class.ExclusiveTaints()) > 0
 	if needsGrant && !class.Grants(namespace) {
 		return false

@@ -60,7 +60,7 @@ func NewNamespace(st *state.State, name string) Namespace {
 		Default:    nsPolicy.Default,
 	}
 
-	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+	_, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
 	switch {
 	case !found && st.Unread(name, state.Namespace) != nil:
 		n.Mode = ModeUnknown
@@ -69,7 +69,7 @@ func NewNamespace(st *state.State, name string) Namespace {
 	}
 
 	n.TenantsUnread = source.HasUnreadTenants(st, name)
-	n.IsSystem = strings.HasPrefix(name, "kube-") || found && st.Options().Scope.Excludes(name, object.Labels)
+	n.IsSystem = strings.HasPrefix(name, "kube-") || isExcluded(st, name)
 
 	for _, exemption := range st.Policy().Exemptions() {
 		spec := exemption.Spec()
@@ -80,6 +80,12 @@ func NewNamespace(st *state.State, name string) Namespace {
 		}
 	}
 	return n
+}
+
+// isExcluded reports whether a namespace exists, and no setting can send its Pods to the server.
+func isExcluded(st *state.State, name string) bool {
+	object, found := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: name})
+	return found && st.Options().Scope.Excludes(name, object.Labels)
 }
 
 // Governed reports whether the webhook is known to evaluate the namespace's Pods.

@@ -9,30 +9,57 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Fix formats the Ways of a list of fixes: the first after "fix:", and each other after "or:". A command, patch or manifest
-// gets lines that are never wrapped.
-func Fix(fixes []review.Fix, indent string, width int) (text string) {
+// Way is a fix as a report words it.
+type Way struct {
+	fix.Fix
+	Label    string // "fix" for the first, and "or" for the others
+	Sentence string
+	YAML     string // the Manifest
+}
+
+// DescribeWays words the Ways of a list of fixes.
+func DescribeWays(fixes []review.Fix) (ways []Way) {
 	for i, f := range Ways(fixes) {
-		label, instruction := "fix: ", f.Instruction()
+		way := Way{Fix: f, Label: "fix", Sentence: f.Instruction()}
 		if i > 0 {
-			label = "or: "
+			way.Label = "or"
 			if fixes[0].Actor == fix.Admin || fixes[0].Kind == fix.CorrectChange { // the reader is an admin already
-				instruction = f.Text
+				way.Sentence = f.Text
 			}
 		}
-
-		text += WrapClauses(indent+label+instruction, width, len(indent+label))
-		switch {
-		case f.Command != "":
-			text += indent + "run: " + escapeLine(f.Command) + "\n"
-		case f.Patch != "":
-			text += indent + "patch: " + escapeLine(f.Patch) + "\n"
-		case f.Manifest != "":
+		if f.Manifest != "" {
 			manifest, _ := yaml.JSONToYAML([]byte(f.Manifest)) // a scan has encoded it
-			for line := range strings.Lines(string(manifest)) {
+			way.YAML = string(manifest)
+		}
+		ways = append(ways, way)
+	}
+	return ways
+}
+
+// Fix formats the Ways of a list of fixes. A command, patch or manifest gets lines that are never wrapped.
+func Fix(fixes []review.Fix, indent string, width int) (text string) {
+	for _, way := range DescribeWays(fixes) {
+		start := indent + way.Label + ": "
+		text += WrapClauses(start+way.Sentence, width, len(start))
+		switch {
+		case way.Command != "":
+			text += indent + "run: " + escapeLine(way.Command) + "\n"
+		case way.Patch != "":
+			text += indent + "patch: " + escapeLine(way.Patch) + "\n"
+		default:
+			for line := range strings.Lines(way.YAML) {
 				text += indent + "    " + escapeLine(strings.TrimSuffix(line, "\n")) + "\n"
 			}
 		}
+	}
+	return text
+}
+
+// FixText formats the fixes of an entry.
+func (e *Entry) FixText(width int) string {
+	text := Fix(e.Fixes, "  ", width)
+	if e.IsPartial {
+		text += "  -o yaml has the fix for each of them\n"
 	}
 	return text
 }

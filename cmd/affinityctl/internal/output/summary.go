@@ -8,24 +8,24 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// Summary is the answer of a drain, a maintenance plan or a preview: its causes with the most important one first, and
-// the notes that a user can act on. The text report and the web UI show the same Summary. Its texts name no flag, so
-// that the web UI can offer a link instead.
+// Summary is the conclusion about a drain or a maintenance plan: its causes with the most important one first, and the
+// notes that a user can act on. Its texts name no flag, so that the web UI can offer a link instead.
 type Summary struct {
 	Headline string
 	Causes   []Cause
 	Notes    []Note
 }
 
-// Severity is the effect of a Cause on the answer.
-type Severity int
-
-// The severities, from the worst.
-const (
-	Blocking Severity = iota
-	Uncertain
-	Harmless
-)
+// Answer returns the Summary with further entries after its causes.
+func (s *Summary) Answer(more ...Entry) Answer {
+	answer := Answer{Headline: Label{Safe, s.Headline}, Entries: append(MapSlice(s.Causes, Cause.Entry), more...), Notes: s.Notes}
+	for i := range answer.Entries {
+		if severity := answer.Entries[i].Severity; severity < Harmless {
+			answer.Headline.Severity = min(answer.Headline.Severity, severity)
+		}
+	}
+	return answer
+}
 
 // Cause is a problem, with the objects that have it.
 type Cause struct {
@@ -38,6 +38,18 @@ type Cause struct {
 	Details   []string
 	Fixes     []fix.Fix
 	Option    Note // another way to run the command that avoids the problem; optional
+}
+
+// Entry words the cause.
+func (c Cause) Entry() Entry {
+	entry := Entry{Severity: c.Severity, Heading: c.Problem, Obstacles: c.Obstacles, Lines: c.Details, Fixes: c.Fixes, Option: c.Option}
+	if c.Kind != "" {
+		entry.Heading = ListBetween(c.Kind+" ", c.Names, ": "+c.Problem)
+	}
+	if namesAll := strings.Contains(entry.Heading, strings.Join(c.Names, ", ")); !namesAll {
+		entry.Objects = c.Names
+	}
+	return entry
 }
 
 // Note is a remark, which may recommend an option of the command.

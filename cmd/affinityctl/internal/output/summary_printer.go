@@ -37,40 +37,52 @@ func (p *SummaryPrinter) Line(indent int, text string) {
 
 // Causes prints an entry for each cause, up to a limit.
 func (p *SummaryPrinter) Causes(causes []Cause) {
-	for i := range causes[:min(maxCauses, len(causes))] {
-		c := &causes[i]
-		if c.Kind == "" {
-			p.Line(0, c.Problem)
-		} else {
-			p.Line(0, ListBetween(c.Kind+" ", c.Names, ": "+c.Problem))
-		}
-		p.Explain(c)
-	}
+	p.Entries(MapSlice(causes[:min(maxCauses, len(causes))], Cause.Entry)...)
 	if more := len(causes) - maxCauses; more > 0 {
 		p.Line(0, fmt.Sprintf("and %s; -o json lists all", Plural(more, "more cause")))
 	}
 }
 
-// Explain prints the indented lines of a cause.
-func (p *SummaryPrinter) Explain(c *Cause) {
-	for _, o := range c.Obstacles {
+// Entries prints each entry with its indented lines and its table.
+func (p *SummaryPrinter) Entries(entries ...Entry) {
+	for i := range entries {
+		e := &entries[i]
+		if e.Heading != "" {
+			p.Line(0, e.Heading)
+		}
+		p.explain(e)
+		if len(e.Rows) > 0 {
+			p.WriteString(Table(p.Width, indented(e.Header), MapSlice(e.Rows, func(row Row) Row {
+				row.Cells = indented(row.Cells)
+				return row
+			})))
+		}
+	}
+}
+
+// indented returns the cells of a row that starts below the text of an entry.
+func indented(cells []string) []string { return append([]string{"  " + cells[0]}, cells[1:]...) }
+
+// explain prints the indented lines of an entry.
+func (p *SummaryPrinter) explain(e *Entry) {
+	for _, o := range e.Obstacles {
 		if o.Stage != "" && len(o.Text) > maxRepeatedText && slices.Contains(p.printedObstacles, o.Text) {
 			o.Text = strings.ReplaceAll(o.Stage, "_", " ") + ", as above"
 		}
 		p.printedObstacles = append(p.printedObstacles, o.Text)
 		p.Line(2, o.String())
 	}
-	for _, detail := range c.Details {
-		p.Line(2, detail)
+	for _, line := range e.Lines {
+		p.Line(2, line)
 	}
 
-	p.WriteString(Fix(c.Fixes, "  ", p.Width))
-	if c.Option.Text != "" {
+	p.WriteString(e.FixText(p.Width))
+	if e.Option.Text != "" {
 		label := "fix: "
-		if len(c.Fixes) > 0 {
+		if len(e.Fixes) > 0 {
 			label = "or: "
 		}
-		p.Line(2, label+c.Option.String())
+		p.Line(2, label+e.Option.String())
 	}
 }
 

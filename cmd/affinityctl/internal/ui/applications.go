@@ -8,16 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file builds two pages of the web UI: the list of workloads (applicationsView), and the page of one workload or
@@ -160,8 +156,9 @@ type applicationsView struct {
 	Rows            []workloadRow
 	Workloads, Pods int
 	Outside         int // Pods outside their class
-	Notes, Classes  []string
-	Verdicts        []review.Kind
+	Headline        output.Label
+	Empty           string // replaces the Headline if there are no Rows
+	Notes           []string
 }
 
 // releasesQuery lists the releases and workloads of a namespace, or with "" of all.
@@ -196,19 +193,9 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := applicationsView{Notes: whole.Notes, Verdicts: verdicts}
+	v := applicationsView{Notes: whole.Notes, Empty: whole.DescribeEmpty()}
 
-	// The filter offers every class that is in use, and the selected one.
-	classes := sets.New[string]()
-	for _, row := range workloadRows(&whole, workloads.Filter{}) {
-		classes.Insert(row.shownClasses()...)
-	}
 	selected := req.FormValue("class")
-	if selected != "" {
-		classes.Insert(selected)
-	}
-	v.Classes = sets.List(classes)
-
 	matches := req.search()
 	filter := releaseFilter(req)
 	hasPods := podFilters[req.FormValue("pods")]
@@ -218,13 +205,20 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 		showsPods := hasPods == nil || row.Workload != nil && hasPods(row.Workload)
 		return !showsClass || !showsPods || !row.hasName(matches)
 	})
+
+	// The headline is about what the page lists. whole is a copy of the cached report.
+	whole.Workloads, whole.Releases = nil, nil
 	for _, row := range v.Rows {
+		if row.Release != nil {
+			whole.Releases = append(whole.Releases, *row.Release)
+		}
 		if row.Workload != nil {
-			v.Workloads++
+			whole.Workloads = append(whole.Workloads, *row.Workload)
 			v.Pods += row.Workload.Pods
 			v.Outside += row.Workload.CountOutside()
 		}
 	}
+	v.Headline, v.Workloads = whole.Headline(), len(whole.Workloads)
 	v.Rows, v.pages = paginate(req, v.Rows)
 	return &v, nil
 }
@@ -237,50 +231,12 @@ type applicationView struct {
 	Namespace   string
 	Rows        []workloadRow // its workloads
 	MoreRows    int
-	Findings    []findingGroup
+	Headline    output.Label
+	Entries     []output.Entry
 	Parts       []workloads.Part // its Pods and Pod templates
 	Notes       []string
 	Graph       graph
 	Denial      *denials.Denial // the most recent one
-}
-
-// findingGroup is a finding that stands for all those with its cause.
-type findingGroup struct {
-	workloads.Finding
-	Objects string
-}
-
-// conclusionsWithoutFinding returns the causes that only the conclusions have. For example, Pods that are Pending for
-// another reason than the policy get no finding.
-func conclusionsWithoutFinding(shown []workloads.Workload) (found []workloads.ObjectFinding) {
-	for i := range shown {
-		w := &shown[i]
-		c := w.Conclusion
-		hasFinding := slices.ContainsFunc(w.Findings, func(f workloads.Finding) bool { return f.Reason == c.Reason })
-		if c.Problem != "" && !hasFinding && !conclusion.IsUnverified(c) {
-			found = append(found, workloads.ObjectFinding{Object: w.Object, Finding: workloads.Finding{Reason: c.Reason, Severity: c.Severity, Advice: c.Advice}})
-		}
-	}
-	return found
-}
-
-// groupFindings returns one entry for each cause. A fix that several causes of one object share is shown once.
-func groupFindings(all []workloads.ObjectFinding) (groups []findingGroup) {
-	pointOf := func(f workloads.ObjectFinding) conclusion.Point {
-		return conclusion.Point{Object: f.Object, Conclusion: scan.Conclusion{Reason: f.Reason, Severity: f.Severity, Advice: f.Advice}}
-	}
-
-	shown := shownFixes{}
-	for _, same := range output.GroupBy(all, func(f workloads.ObjectFinding) conclusion.CauseKey { return pointOf(f).Key() }) {
-		points := conclusion.Group(output.MapSlice(same, pointOf))
-		group := findingGroup{Finding: same[0].Finding, Objects: points.Names("")}
-		group.Advice, _ = points.Advice() // each workload has a page with its own fixes
-		if len(same) == 1 {
-			group.Fixes = shown.omitRepeated(same[0].Object, group.Fixes)
-		}
-		groups = append(groups, group)
-	}
-	return groups
 }
 
 func queryApplication(req *viewRequest) (query, error) {
@@ -311,9 +267,10 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		}
 		found.Workloads = []workloads.Workload{*v.Workload}
 	}
-	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
+	answer := found.Answer()
+	v.Headline, v.Entries = answer.Headline, answer.Entries
 
-	v.Findings = groupFindings(append(conclusionsWithoutFinding(found.Workloads), release.Findings(found.Workloads)...))
+	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
 	v.Rows = workloadRows(&found, workloads.Filter{})
 	v.Graph = lineageGraph(v.Parts, req.nodePath)
 	v.addLatestDenial(req, release.Name)
@@ -326,7 +283,7 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 func (v *applicationView) addLatestDenial(req *viewRequest, release string) {
 	recent, err := read[denials.Report](req, denialsQuery(v.Namespace))
 	if err != nil {
-		v.Notes = append(v.Notes, "Could not read recent denials: "+err.Error())
+		v.Notes = append(v.Notes, "Could not read recent denials: "+forPage(err.Error()))
 		return
 	}
 	v.Notes = append(v.Notes, recent.Notes...)

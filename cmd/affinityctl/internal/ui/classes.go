@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file builds the web UI pages about AffinityClasses.
@@ -29,46 +30,11 @@ func newClass(c describe.Class, all []nodes.Node) class {
 // NoUsableNode reports whether the class has nodes, but can use none of them.
 func (c *class) NoUsableNode() bool { return len(c.Nodes) > 0 && len(c.Unusable) == len(c.Nodes) }
 
-// SelectorLines describes the class's selector in words, with one line for each alternative term.
-func (c *class) SelectorLines() []string {
-	var all, selector []string
-	for _, key := range sortedKeys(c.Selector) {
-		selector = append(selector, key+" is "+c.Selector[key])
-	}
+// SelectorText returns the selector of the class.
+func (c *class) SelectorText() string { return classes.SelectorText(&c.Class) }
 
-	for _, term := range c.Terms {
-		clauses := slices.Clone(selector)
-		for _, e := range term.MatchExpressions {
-			clauses = append(clauses, describeRequirement(e.Key, string(e.Operator), e.Values))
-		}
-		for _, e := range term.MatchFields {
-			clauses = append(clauses, describeRequirement(e.Key, string(e.Operator), e.Values))
-		}
-		all = append(all, strings.Join(clauses, " and "))
-	}
-
-	if len(c.Terms) == 0 && len(selector) > 0 {
-		all = []string{strings.Join(selector, " and ")}
-	}
-	return all
-}
-
-func describeRequirement(key, operator string, values []string) string {
-	list := strings.Join(values, " or ")
-	switch operator {
-	case "NotIn":
-		return key + " is not " + list
-	case "Exists":
-		return key + " is set"
-	case "DoesNotExist":
-		return key + " is not set"
-	case "Gt":
-		return key + " is over " + list
-	case "Lt":
-		return key + " is under " + list
-	}
-	return key + " is " + list
-}
+// Properties returns the properties that only some classes have.
+func (c *class) Properties() []output.Label { return classes.Properties(&c.Class) }
 
 // Example returns a Pod spec fragment that satisfies the class and tolerates the taints of its nodes.
 func (c *class) Example() string {
@@ -144,6 +110,7 @@ type classesView struct {
 	links
 	Classes   []*class
 	Namespace *describe.Namespace // the selected one, or nil
+	Summary   string
 	Notes     []string
 	Map       zones
 }
@@ -160,7 +127,7 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 	}
 
 	all, notes := readNodes(req)
-	v := &classesView{links: req.links(), Namespace: found.Namespace, Notes: slices.Concat(found.Notes, notes)}
+	v := &classesView{links: req.links(), Namespace: found.Namespace, Summary: found.Listing().Summary, Notes: slices.Concat(found.Notes, notes)}
 	for _, c := range searchRows(req, found.Classes, func(c *describe.Class) string { return c.Name }) {
 		v.Classes = append(v.Classes, new(newClass(c, all)))
 	}
@@ -176,6 +143,7 @@ type classView struct {
 	Occupancy *classes.Occupancy
 	UsableBy  []string // as in classes.Detail
 	Rows      []workloadRow
+	Summary   string
 	Problems  []string
 }
 
@@ -199,10 +167,11 @@ func fillClass(req *viewRequest, q query) (any, error) {
 
 	all, notes := readNodes(req)
 	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, UsableBy: found.UsableBy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
+	v.Summary = found.Listing().Summary
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
 	if workloadsErr != nil {
-		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+workloadsErr.Error())
+		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+forPage(workloadsErr.Error()))
 	}
 	v.Problems = append(v.Problems, shown.Notes...)
 	v.Rows, v.pages = paginate(req, workloadRows(&shown, workloads.Filter{Class: found.Name}))

@@ -58,14 +58,6 @@ func denialSectionOf(d *denials.Denial) int {
 	return section
 }
 
-// denialChip returns the coloured label for the verdict of an Event. A resolved one has no colour.
-func denialChip(d *denials.Denial) chip {
-	if d.State == denials.Resolved {
-		return chip{"", string(d.Verdict)}
-	}
-	return verdictChip(d.Verdict)
-}
-
 // denialPath returns the page of the release or workload of a denial, or "" if neither exists.
 func denialPath(d *denials.Denial) string {
 	switch {
@@ -90,11 +82,7 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 
-	v := &denialsView{Notes: slices.Clone(found.Notes)}
-	if found.StateError != "" {
-		v.Notes = append(v.Notes, "Could not determine which problems are current: "+found.StateError)
-	}
-
+	v := &denialsView{Notes: found.AllNotes()}
 	matches := req.search()
 	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool {
 		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)

@@ -9,93 +9,16 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file builds the web UI page that simulates a node drain. For one node, the page shows the report of
 // "affinityctl drain". For several nodes or a class, it shows the maintenance plan of "affinityctl maintain".
-//
-// Three terms come from those commands. The candidate is the node to drain. A placeholder is a Pod that reserves
-// capacity for the evicted Pods. A Machine is a virtual machine, which has to leave the node like a Pod.
-
-// placeChip returns the chip for the verdict on an evicted Pod.
-func placeChip(verdict string) chip {
-	switch verdict {
-	case disruption.VerdictPlaced:
-		return chip{"kept", "fits"}
-	case disruption.VerdictMayBePlaced:
-		return chip{"warned", "may fit"}
-	}
-	return chip{"denied", "fits on no node"}
-}
 
 type drainView struct {
-	drain.Report // the result for one node; zero if Plan is set or the form names no node
-	links
-	Nodes, Classes []string         // options for the form
-	Before, After  []bar            // the requested resources of the other nodes
-	Plan           *maintain.Report // the result for several nodes, or nil
-	Subject        string           // the nodes of the Plan, which its headline only counts
-	Summary        output.Summary   // of the drain or the plan
+	answerView
+	Before, After []bar // the requested resources of the other nodes; only for the drain of one node
 }
-
-// action is a link that applies the option that a note recommends.
-type action struct{ Text, Link string }
-
-// Action returns the link for a note's option, or nil if the form does not have that option.
-func (v *drainView) Action(note output.Note) *action {
-	switch {
-	case note.Flag == "--rolling":
-		return &action{"Plan a rolling maintenance", v.With("rolling", "yes")}
-	case note.Flag == "--whole-node":
-		return &action{"Reserve a whole node", v.With("whole-node", "yes")}
-	case note.Flag == "--priority-class":
-		return &action{"Choose a PriorityClass", "#priority-class"}
-	case note.Flag == "--maintenance-taint": // only the user knows whether that is true, so the link does not apply it
-		return &action{"Name the taint", "#maintenance-taint"}
-	case note.Flag == "-n" && note.Value != "":
-		return &action{"Use namespace " + note.Value, v.With("placeholder-namespace", note.Value)}
-	case note.Flag == "-n":
-		return &action{"Choose a namespace", "#placeholder-namespace"}
-	}
-	return nil
-}
-
-// Options returns the notes that recommend an option of the form.
-func (v *drainView) Options() []output.Note {
-	return slices.DeleteFunc(slices.Clone(v.Summary.Notes), func(note output.Note) bool { return v.Action(note) == nil })
-}
-
-// Remarks returns the notes that recommend no option.
-func (v *drainView) Remarks() (texts []string) {
-	for _, note := range v.Summary.Notes {
-		if note.Flag == "" {
-			texts = append(texts, note.String())
-		}
-	}
-	return texts
-}
-
-// shownCause is a cause of the Summary, with its chip and the names of its objects.
-type shownCause struct {
-	output.Cause
-	State   chip
-	Objects string
-}
-
-// Causes returns what blocks the drain or the plan, or makes it uncertain.
-func (v *drainView) Causes() []shownCause {
-	const maxNames = 3 // the page lists every Pod further down
-	kinds := map[output.Severity]string{output.Blocking: "denied", output.Uncertain: "warned", output.Harmless: "kept"}
-	causes, _ := firstRows(v.Summary.Causes, pageSize)
-	return output.MapSlice(causes, func(c output.Cause) shownCause {
-		return shownCause{c, chip{kinds[c.Severity], c.Reason}, c.Kind + " " + output.Some(c.Names, maxNames)}
-	})
-}
-
-// IsUnmanaged reports whether no controller recreates a Pod of the drained node.
-func (v *drainView) IsUnmanaged(pod string) bool { return slices.Contains(v.Unmanaged, pod) }
 
 // queryDrain asks for the drain of one node, or for a maintenance plan of several.
 func queryDrain(req *viewRequest) (query, error) {
@@ -137,47 +60,33 @@ func queryDrain(req *viewRequest) (query, error) {
 
 // fillDrain runs the query of queryDrain, and returns the drainView.
 func fillDrain(req *viewRequest, q query) (any, error) {
-	v := &drainView{links: req.links(), Subject: q.subject}
-
-	// Run the simulation before reading the node list, because that list may be served stale while it is refreshed.
-	// With an empty form, neither case applies.
-	var err error
 	switch q.Options.(type) {
 	case maintain.Options:
-		v.Plan = &maintain.Report{}
-		*v.Plan, err = read[maintain.Report](req, q)
-		v.Summary = v.Plan.Summary
+		plan, err := read[maintain.Report](req, q)
+		if err != nil {
+			return nil, err
+		}
+		return &drainView{answerView: newAnswerView(req, q.subject, plan.Answer())}, nil
+
 	case drain.Options:
-		v.Report, err = read[drain.Report](req, q)
-		v.Summary = v.Report.Summary
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	all, err := read[nodes.Report](req, nodesQuery())
-	v.setNodes(all.Nodes)
-	return v, err
-}
-
-// setNodes fills in the form's options, and the resource bars of the other nodes before and after
-// the drain.
-func (v *drainView) setNodes(all []nodes.Node) {
-	for i := range all {
-		v.Nodes = append(v.Nodes, all[i].Name)
-		v.Classes = append(v.Classes, all[i].Classes...)
-	}
-	v.Nodes = v.Nodes[:min(len(v.Nodes), maxTiles)] // the user can type any other name
-	slices.Sort(v.Classes)
-	v.Classes = slices.Compact(v.Classes)
-
-	drainsOneNode := v.Candidate != ""
-	if drainsOneNode {
-		remains := func(n *nodes.Node) bool { return n.Name != v.Candidate }
-		v.Before = resourceBars(all, remains)
+		report, err := read[drain.Report](req, q)
+		if err != nil {
+			return nil, err
+		}
+		all, notes := readNodes(req)
+		req.warnings = append(req.warnings, notes...)
 
 		// An extra node without capacity carries the requests of the evicted Pods.
-		arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: v.Compare.DrainSized.Requests}}
-		v.After = resourceBars(append(slices.Clone(all), arrived), remains)
+		arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: report.Compare.DrainSized.Requests}}
+		remains := func(n *nodes.Node) bool { return n.Name != report.Candidate }
+		return &drainView{
+			answerView: newAnswerView(req, "", report.Answer()),
+			Before:     resourceBars(all, remains),
+			After:      resourceBars(append(slices.Clone(all), arrived), remains),
+		}, nil
 	}
+
+	// The form is empty. Reading its options shows whether the cluster is available.
+	_, err := read[nodes.Report](req, nodesQuery())
+	return &drainView{}, err
 }

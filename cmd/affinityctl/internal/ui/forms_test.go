@@ -6,10 +6,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
 // serveTwoPools serves twoPools with further objects.
@@ -34,33 +37,43 @@ const storeNamespace = `{apiVersion: v1, kind: Namespace, metadata: {name: store
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: till, namespace: store, uid: till, annotations: {affinity.cozystack.io/class: fast}},
   spec: {replicas: 1, template: {spec: {containers: [{name: main, image: till}]}}}}`
 
+var flagOrNil = regexp.MustCompile(`\s--?[a-z]\S*|<nil>`)
+
 func TestForms_RejectInvalidInput(t *testing.T) {
 	handler := serveTwoPools(t)
 	const node, class = "/impact?what=label&of=general-3&to=", "/impact?what=class&of=general&to="
 	for target, want := range map[string]string{
-		node:                                       "Enter at least one label",
-		node + ",":                                 "Enter at least one label",
-		node + "pool:+fast":                        `"pool:" is not a label`,
-		node + "pool":                              `"pool" is not a label`,
-		node + "pool!%3Dx":                         `"pool!=x" is not a valid label`,
-		node + "pool%3D%3Dx":                       `"pool==x" is not a valid label`,
-		node + "pool%3Da/b":                        `"pool=a/b" is not a valid label`,
-		node + "%3Dx":                              `"=x" is not a valid label`,
-		node + "-":                                 `"-" is not a valid label`,
-		node + "pool%3Da+pool-":                    "The label pool is listed twice",
-		class:                                      "Enter at least one label",
-		class + "pool-":                            "replaces the whole node selector",
-		"/impact?what=mode&of=shop&to=":            "The mode must be deny, warn or audit",
-		"/impact?what=mode&of=shop&to=Warn":        "The mode must be deny, warn or audit",
-		"/impact?what=mode&of=&to=deny":            "Enter the name",
-		"/impact?what=mode&of=shpo&to=deny":        "Namespace shpo does not exist",
-		"/impact?what=label&of=gone&to=a%3Db":      "Node gone does not exist",
-		"/impact?what=class&of=gone&to=a%3Db":      "AffinityClass gone does not exist",
-		node + "a%3Db&manifest=kind:+Node":         "not both",
-		node + "a%3Db&delete=yes":                  "not both",
-		"/impact?manifest=+":                       "The manifest is empty",
-		"/impact?manifest=kind:+Node":              "the manifest: document 1",
-		"/drain?class=general&node=fast-1":         "either nodes or a class",
+		node:                                          "Enter at least one label",
+		node + ",":                                    "Enter at least one label",
+		node + "pool:+fast":                           `"pool:" is not a label`,
+		node + "pool":                                 `"pool" is not a label`,
+		node + "pool!%3Dx":                            `"pool!=x" is not a valid label`,
+		node + "pool%3D%3Dx":                          `"pool==x" is not a valid label`,
+		node + "pool%3Da/b":                           `"pool=a/b" is not a valid label`,
+		node + "%3Dx":                                 `"=x" is not a valid label`,
+		node + "-":                                    `"-" is not a valid label`,
+		node + "pool%3Da+pool-":                       "The label pool is listed twice",
+		class:                                         "Enter at least one label",
+		class + "pool-":                               "replaces the whole node selector",
+		"/impact?what=mode&of=shop&to=":               "The mode must be deny, standard, warn or audit",
+		"/impact?what=mode&of=shop&to=Warn":           "The mode must be deny, standard, warn or audit",
+		"/impact?what=mode&of=&to=deny":               "Enter the name",
+		"/impact?what=mode&of=shpo&to=deny":           "Namespace shpo does not exist",
+		"/impact?what=label&of=gone&to=a%3Db":         "Node gone does not exist",
+		"/impact?what=class&of=gone&to=a%3Db":         "AffinityClass gone does not exist",
+		node + "a%3Db&manifest=kind:+Node":            "not both",
+		node + "a%3Db&delete=yes":                     "not both",
+		"/impact?manifest=+":                          "The manifest is empty",
+		"/impact?manifest=kind:+Node":                 "the manifest: document 1",
+		"/drain?class=general&node=fast-1":            "either nodes or a class",
+		"/drain?node=fast-1&maintenance-taint=--gone": `maintenance taint "--gone"`,
+		"/nodes?selector=a/b/c%3Dd":                   `selector "a/b/c=d": `,
+		"/nodes?sort=gpu":                             "no node has this resource",
+		"/applications?verdict=Fine":                  `verdict "Fine" is not one of`,
+		"/preview?object=deployment/db&namespace=shop&replicas=-1": "replicas -1 must not be negative",
+		"/preview?object=pod/finished&namespace=shop&replicas=2":   "replicas applies only to manifests and workloads",
+		"/impact?manifest=%23": "no objects to change",
+		"/impact?manifest=" + url.QueryEscape("{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}"): "namespace",
 		"/drain?node=fast-1&parallel=0":            "not a positive integer",
 		"/preview?object=deployment/db&manifest=a": "either a manifest or an existing object",
 	} {
@@ -68,6 +81,9 @@ func TestForms_RejectInvalidInput(t *testing.T) {
 		text := wordsOf(w.Body.String())
 		if w.Code != http.StatusBadRequest || !strings.Contains(text, want) {
 			t.Errorf("%s: status %d, want %q: %s", target, w.Code, want, text)
+		}
+		if found := flagOrNil.FindString(text); found != "" {
+			t.Errorf("%s has %q: %s", target, found, text)
 		}
 		if strings.Contains(text, "standard input") || strings.Contains(target, "what=") && strings.Contains(text, "document 1") {
 			t.Errorf("%s names input that the user has not seen: %s", target, text)
@@ -103,7 +119,7 @@ const barePod = `{apiVersion: v1, kind: Pod, metadata: {name: bare, namespace: s
 
 func TestImpact_OnlySafeChangeIsGreen(t *testing.T) {
 	handler := serveTwoPools(t)
-	for to, want := range map[string]string{"rack%3Dr1": `class="note safe"`, "pool-": `class="note stop"`} {
+	for to, want := range map[string]string{"rack%3Dr1": `class="headline kept"`, "pool-": `class="headline denied"`} {
 		if body := call(handler, http.MethodGet, "/impact?what=label&of=general-3&to="+to, "", nil).Body.String(); !strings.Contains(body, want) {
 			t.Errorf("%s: want %s:\n%s", to, want, body)
 		}
@@ -174,5 +190,80 @@ func TestImpact_LinksToTheNextPage(t *testing.T) {
 	_, page := renderText(t, map[string]string{"impact": `{"changes":[` + strings.Join(changes, ",") + `]}`}, "/impact?manifest=a")
 	if !strings.Contains(page, `<a rel="next" href="/impact?manifest=a&amp;page=2">`) || strings.Contains(page, `rel="prev"`) {
 		t.Error(page[strings.LastIndex(page, "</table>")+1:])
+	}
+}
+
+func TestForPage_KeepsInputAndCommands(t *testing.T) {
+	for message, want := range map[string]string{
+		"no answer; check the connection, or raise --request-timeout: deadline exceeded": "no answer; check the connection: deadline exceeded",
+		`--priority-class: PriorityClass "low" not found`:                                `priority class: PriorityClass "low" not found`,
+		`--class "gone": not found`:                                                      `class "gone": not found`,
+		`node "a --b <nil>: " not found`:                                                 `node "a --b <nil>: " not found`,
+		"Pod a--b cannot affect other objects; evaluate it with affinityctl why -f FILE": "Pod a--b cannot affect other objects; evaluate it with affinityctl why -f FILE",
+	} {
+		if got := forPage(message); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestForms_KeepTheirOptionsAfterAnError(t *testing.T) {
+	handler := serveTwoPools(t)
+	for target, options := range map[string][]string{
+		"/drain?node=gone":           {"<option>fast<", "<option>general<", "<option>general-1<"},
+		"/nodes?selector=a%3D(":      {"<option>general<", "<option>fast:NoSchedule<", `value="memory"`},
+		"/applications?verdict=Fine": {"<option>general<", "<option>Denied<"},
+	} {
+		w := call(handler, http.MethodGet, target, "", nil)
+		for _, want := range options {
+			if w.Code == http.StatusOK || !strings.Contains(w.Body.String(), want) {
+				t.Errorf("%s: status %d, want %s: %s", target, w.Code, want, w.Body)
+			}
+		}
+	}
+}
+
+func TestImpact_ButtonSelectsTheChange(t *testing.T) {
+	handler := serveTwoPools(t)
+	const manifest = "&manifest={apiVersion: v1, kind: Namespace, metadata: {name: lab}}"
+	for form, want := range map[string]string{
+		"use=fields&what=label&of=fast-1&to=a%3Db&delete=yes" + manifest: "of labelling node fast-1",
+		"use=manifest&what=label&of=fast-1&to=a%3Db" + manifest:          "of applying Namespace lab",
+		"use=fields&what=label&of=&to=" + manifest:                       "of applying Namespace lab",
+	} {
+		page := submit(handler, "/impact", form).Body.String()
+		if !strings.Contains(page, want) || !strings.Contains(page, `value="label" selected`) || !strings.Contains(page, "{name: lab}}</textarea>") {
+			t.Errorf("%s: want %q, and all input: %s", form, want, page)
+		}
+	}
+}
+
+func TestImpact_StandardModeRemovesTheLabel(t *testing.T) {
+	for mode, want := range map[policy.Mode]string{
+		policy.Standard: "for standard mode: The change fails the check: 1 workload would be denied",
+		policy.Warn:     "no namespace can be in standard mode",
+	} {
+		backend := snapshotBackend(t, twoPoolsWith(storeNamespace))
+		backend.base.Rules.Scope.AllMode = mode
+		backend.base.Overrides = map[string]bool{"platform-all": true} // as the flag does
+		handler := New(Config{Backend: backend, Static: true, Token: token, LogError: func(string) {}})
+		if text := wordsOf(call(handler, http.MethodGet, "/impact?what=mode&of=store&to=standard", "", nil).Body.String()); !strings.Contains(text, want) {
+			t.Errorf("with the default mode %s: want %q: %s", mode, want, text)
+		}
+	}
+}
+
+func TestPreview_OffersToSetTheReplicas(t *testing.T) {
+	const idle = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: idle, namespace: shop}, spec: {replicas: 0, template: {spec: {containers: [{name: a}]}}}}`
+	handler := serveTwoPools(t)
+	page := submit(handler, "/preview", "manifest="+idle).Body.String()
+	link := regexp.MustCompile(`class="action" href="([^"]+)"`).FindStringSubmatch(page)
+	if link == nil || !strings.Contains(page, `name="replicas"`) {
+		t.Fatalf("the page has no link or no field: %s", page)
+	}
+
+	text := wordsOf(call(handler, http.MethodGet, html.UnescapeString(link[1]), "", nil).Body.String())
+	if !strings.Contains(text, "can run 1 Pod") || strings.Count(text, "(3 nodes tied)") != 2 { // in the result and in the table
+		t.Error(text)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file lays out the ownership graph on the page of a release, such as HelmRelease, Deployment, ReplicaSet, Pod and
@@ -23,7 +24,7 @@ type graph struct {
 type box struct {
 	X, Y, W, H       int
 	Kind, Name, Link string
-	Mark             string // the CSS class: kept, warned or denied
+	Mark             string // the CSS class, from colours
 }
 
 // line is a curve between two boxes. Middle is the x coordinate of its control points.
@@ -87,16 +88,16 @@ func (t *tree) addPart(part *workloads.Part, nodeLink string) {
 		}
 	}
 
-	leaf.Mark = partChip(part).Kind
-	isPendingPod := !isTemplate(part) && part.Node == ""
-	if isPendingPod && leaf.Mark != "denied" {
-		leaf.Mark = "warned"
+	severity := part.Labels()[0].Severity // of its verdict
+	if isPendingPod := !isTemplate(part) && part.Node == ""; isPendingPod {
+		severity = min(severity, output.Uncertain)
 	}
+	leaf.Mark = colours[severity]
 
 	if part.Node != "" {
 		node := box{Kind: "Node", Name: part.Node, Link: nodeLink}
 		if part.Outside {
-			node.Mark = "warned"
+			node.Mark = colours[output.Uncertain]
 		}
 		leaf.child(node)
 	}

@@ -39,8 +39,13 @@ func queryShortChange(req *viewRequest) (query, error) {
 		return query{}, err
 	}
 
+	run := runShortChange
+	if what == "mode" && policy.Mode(req.field("to")) == policy.Standard {
+		run = runStandardMode
+	}
+
 	// "-" makes the command read q.Stdin.
-	q := query{Request: newRequest("impact", runShortChange, impact.Options{Changes: []string{"-"}, Patch: true}), subject: subject, large: true}
+	q := query{Request: newRequest("impact", run, impact.Options{Changes: []string{"-"}, Patch: true}), subject: subject, large: true}
 	q.Stdin = string(text)
 
 	// These objects are cluster-scoped, so the namespace that is selected for other pages does not apply. Only a user
@@ -63,6 +68,14 @@ func runShortChange(ctx context.Context, src *source.Source, o impact.Options) (
 	return report, err
 }
 
+// runStandardMode is runShortChange for a patch that removes the mode label. It fails if that would select another mode.
+func runStandardMode(ctx context.Context, src *source.Source, o impact.Options) (*impact.Report, error) {
+	if src.Rules.Scope.AllMode != policy.Standard {
+		return nil, errors.New("no namespace can be in standard mode, because the chart value platformNamespaces.all is not standard")
+	}
+	return runShortChange(ctx, src, o)
+}
+
 // buildPatch returns the patch for the fields of the short form, and describes it.
 func buildPatch(what, name, to string) (patch map[string]any, subject string, err error) {
 	metadata := map[string]any{"name": name}
@@ -71,11 +84,14 @@ func buildPatch(what, name, to string) (patch map[string]any, subject string, er
 
 	switch what {
 	case "mode":
-		// The server would take an unknown value for deny, and standard is the absence of the label.
-		if !slices.Contains([]policy.Mode{policy.Deny, policy.Warn, policy.Audit}, policy.Mode(to)) {
-			return nil, "", invalidInput("The mode must be deny, warn or audit, not %q.", to)
+		if !slices.Contains(policy.AllModes(), policy.Mode(to)) { // the server would take an unknown value for deny
+			return nil, "", invalidInput("The mode must be deny, standard, warn or audit, not %q.", to)
 		}
 		patch["kind"] = "Namespace"
+		if policy.Mode(to) == policy.Standard { // no label selects it
+			metadata["labels"] = map[string]any{policy.EnforceLabel: nil}
+			return patch, "removing the mode label of namespace " + name + ", for standard mode", nil
+		}
 		metadata["labels"] = map[string]string{policy.EnforceLabel: to}
 		return patch, "setting namespace " + name + " to " + to + " mode", nil
 

@@ -96,7 +96,7 @@ func TestImpact_ShowsLossesOfIdleCluster(t *testing.T) {
 		"manifest=" + url.QueryEscape(withoutDefault): {"The change passes with warnings", "The same holds for Namespace preview-42, Namespace shop."},
 	} {
 		body := call(handler, http.MethodGet, "/impact?"+query, "", nil).Body.String()
-		for _, want := range append(texts, "After the change:") {
+		for _, want := range append(texts, " after the change:") {
 			if strings.Count(body, want) != 1 {
 				t.Errorf("%s: want %q once:\n%s", query, want, body)
 			}

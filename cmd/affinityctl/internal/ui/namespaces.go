@@ -7,6 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
@@ -23,8 +24,8 @@ type namespacesView struct {
 
 type namespaceRow struct {
 	describe.Namespace
-	Blocked  int // the number of its entries in status.Report.Blocked
-	Findings []namespaceFinding
+	Workloads output.Label // counts those that have a problem or a warning
+	Findings  []namespaceFinding
 }
 
 type namespaceFinding struct {
@@ -53,9 +54,11 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	v := &namespacesView{}
 	var findings map[string][]namespaceFinding
 	findings, v.Unread = namespaceFindings(&report)
-	blocked := map[string]int{}
-	for i := range report.Blocked {
-		blocked[report.Blocked[i].Object.Namespace]++
+	troubled := map[string][]scan.Conclusion{}
+	for _, w := range report.Conclusions {
+		if conclusion.SeverityOf(w.Conclusion) < output.Harmless {
+			troubled[w.Object.Namespace] = append(troubled[w.Object.Namespace], w.Conclusion)
+		}
 	}
 
 	matchesSearch := req.search()
@@ -63,7 +66,8 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 	for _, n := range report.Namespaces {
 		listed[n.Name] = true
 		if matchesSearch(n.Name) {
-			v.Rows = append(v.Rows, namespaceRow{Namespace: n, Blocked: blocked[n.Name], Findings: findings[n.Name]})
+			counts := output.Label{Severity: conclusion.SeverityOf(troubled[n.Name]...), Text: conclusion.Count(troubled[n.Name])}
+			v.Rows = append(v.Rows, namespaceRow{Namespace: n, Workloads: counts, Findings: findings[n.Name]})
 		}
 	}
 	v.Rows, v.pages = paginate(req, v.Rows)

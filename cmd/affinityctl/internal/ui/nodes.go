@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
@@ -93,8 +92,6 @@ func formatQuantity(name, text string) string {
 type nodesView struct {
 	nodes.Report
 	pages
-	Classes, Taints []string // options for the filter form
-	Sorts           []string
 }
 
 // nodesQuery lists all nodes with their requested resources. Several views share its result.
@@ -111,7 +108,7 @@ func readNodes(req *viewRequest) ([]nodes.Node, []string) {
 	}
 	all, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
-		return nil, []string{"Could not read the nodes and their capacity: " + err.Error()}
+		return nil, []string{"Could not read the nodes and their capacity: " + forPage(err.Error())}
 	}
 	return all.Nodes, nil
 }
@@ -126,23 +123,9 @@ func fillNodes(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole, err := read[nodes.Report](req, nodesQuery())
-	if err != nil {
-		return nil, err
-	}
 
-	v := nodesView{Report: found, Sorts: []string{"cpu", "memory", "pods"}}
+	v := nodesView{Report: found}
 	v.Nodes, v.pages = paginate(req, searchRows(req, found.Nodes, func(n *nodes.Node) string { return n.Name }))
-
-	// The form offers the classes and taints of all nodes, whatever the filter.
-	classes := sets.New[string]()
-	taints := sets.New[string]()
-	for _, n := range whole.Nodes {
-		classes.Insert(n.Classes...)
-		taints.Insert(n.Taints...)
-	}
-	v.Classes = sets.List(classes)
-	v.Taints = sets.List(taints)
 	return &v, nil
 }
 
@@ -178,9 +161,9 @@ func fillNode(req *viewRequest, q query) (any, error) {
 	// The page also works without the workloads. After an error, running is empty.
 	running, err := read[workloads.Report](req, releasesQuery(metav1.NamespaceAll))
 	v.Rows = workloadRows(&running, workloads.Filter{Node: name})
-	v.Notes = running.Notes
+	v.Notes = slices.Concat(all.Notes, running.Notes)
 	if err != nil {
-		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}
+		v.Notes = append(v.Notes, "Could not read the Pods on this node: "+forPage(err.Error()))
 	}
 	return &v, nil
 }

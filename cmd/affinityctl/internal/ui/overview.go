@@ -10,8 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/status"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -23,30 +21,27 @@ const (
 	maxClassTiles   = 24 // nodes shown for one class
 )
 
+// verdicts lists the verdicts in the order of the overview and the filters.
+var verdicts = []review.Kind{review.Allowed, review.Warned, review.Denied, review.Unknown, review.NotGoverned}
+
 type overviewView struct {
 	status.Report
 	links
-	Evaluated                              bool // Pods and Blocked are meaningful
-	Workloads                              int
-	Counts                                 []count
-	Denied                                 []deniedRow // the entries of Blocked
-	Stopped                                []cause     // about Pending or denied Pods, except the entries of Blocked
-	Findings                               []cause     // all others
-	MoreBlocked, MoreStopped, MoreFindings int
-	Map                                    []classCard
-	Notes                                  []string // why the map has no nodes
+	Evaluated                 bool // Pods and Blocked are meaningful
+	Workloads                 int
+	Counts                    []count
+	Stopped                   []cause // about Pending or denied Pods
+	Findings                  []cause // all others
+	MoreStopped, MoreFindings int
+	Map                       []classCard
+	Notes                     []string // why the map has no nodes
 }
 
-// cause is one cause, with the workloads that it hits.
+// cause is an entry of the report, with links to the workloads that it hits.
 type cause struct {
-	Chip    chip
-	Heading string // empty if the Problem names the object
-	advise.Advice
-	IsPartial bool // the fixes are those of the first object
-
+	output.Entry
 	Workloads []workloadLink
-	More      int    // workloads without a link
-	Others    string // names the other objects, if they have no page
+	More      int // workloads without a link
 }
 
 type workloadLink struct {
@@ -54,15 +49,9 @@ type workloadLink struct {
 	Path string
 }
 
-// deniedRow is a cause of denials.
-type deniedRow struct {
-	cause
-	Missing int // the Pods that its workloads lack
-}
-
-// count is a number of workloads or Pods. The Kind of its chip is its colour.
+// count is a number of workloads or Pods.
 type count struct {
-	chip
+	output.Label
 	Number int
 	Path   string // lists what was counted; empty if Number is 0
 }
@@ -110,7 +99,6 @@ func fillOverview(req *viewRequest, q query) (any, error) {
 	v := &overviewView{Report: report, links: req.links(), Evaluated: evaluated(&report)}
 	v.setCounts()
 	v.setCauses()
-	v.Denied, v.MoreBlocked = firstRows(v.Denied, maxOverviewRows)
 	v.Stopped, v.MoreStopped = firstRows(v.Stopped, maxOverviewRows)
 	v.Findings, v.MoreFindings = firstRows(v.Findings, maxOverviewRows)
 
@@ -131,9 +119,9 @@ func firstRows[T any](all []T, limit int) ([]T, int) {
 // outside its class, unless they are 0.
 func (v *overviewView) setCounts() {
 	list := links{at: &url.URL{Path: "/applications"}}
-	add := func(label chip, number int, filter ...string) {
+	add := func(label output.Label, number int, filter ...string) {
 		if number == 0 { // without a colour, "0 Denied" does not look like an alarm
-			v.Counts = append(v.Counts, count{chip: chip{Text: label.Text}})
+			v.Counts = append(v.Counts, count{Label: output.Label{Severity: output.Harmless, Text: label.Text}})
 			return
 		}
 		v.Counts = append(v.Counts, count{label, number, list.With(append(filter, "namespace", v.Namespace)...)})
@@ -145,105 +133,48 @@ func (v *overviewView) setCounts() {
 		if v.WorkloadsPending > 0 && verdict != review.Denied {
 			pods = "not-pending" // the others have a count of their own
 		}
-		add(verdictChip(verdict), v.WorkloadsByVerdict[verdict], "verdict", string(verdict), "pods", pods)
+		add(conclusion.VerdictLabel(verdict), v.WorkloadsByVerdict[verdict], "verdict", string(verdict), "pods", pods)
 		v.Workloads += v.WorkloadsByVerdict[verdict]
 	}
 
 	if v.WorkloadsPending > 0 {
-		add(chip{"denied", "with Pending Pods"}, v.WorkloadsPending, "pods", "pending")
+		add(output.Label{Severity: output.Blocking, Text: "with Pending Pods"}, v.WorkloadsPending, "pods", "pending")
 	}
-	switch {
-	case v.Pods.Outside == 1:
-		add(chip{"warned", "Pod outside its class"}, 1, "pods", "outside")
-	case v.Pods.Outside > 1:
-		add(chip{"warned", "Pods outside their class"}, v.Pods.Outside, "pods", "outside")
+	if v.Pods.Outside > 0 {
+		text := "Pods outside their class"
+		if v.Pods.Outside == 1 {
+			text = "Pod outside its class"
+		}
+		add(output.Label{Severity: output.Uncertain, Text: text}, v.Pods.Outside, "pods", "outside")
 	}
 }
 
-// setCauses lists each cause once: those of denials, those of other stopped workloads, and the rest. A note is listed
-// only if its workload does not run, because it may then explain why.
+// setCauses sorts the entries of the report into those of stopped workloads, and the rest.
 func (v *overviewView) setCauses() {
 	paths := map[inventory.Object]string{}
 	for _, record := range v.Records {
 		paths[record.Object] = recordPath(record)
 	}
 
-	type key struct {
-		inventory.Object
-		reason string
-	}
-	isBlocked := map[key]bool{}
-	shown := shownFixes{}
-	for _, b := range v.Blocked {
-		isBlocked[key{b.Object, string(b.Reason)}] = true
-		paths[b.Object] = workloadPath(b.Object, b.Release)
-		shown.omitRepeated(b.Object, b.Fixes)
-	}
-
-	for _, same := range output.GroupBy(v.Blocked, func(b status.Blocked) conclusion.CauseKey { return blockedPoint(b).Key() }) {
-		row := deniedRow{cause: newCause(output.MapSlice(same, blockedPoint), paths)}
-		for _, b := range same {
-			row.Missing += b.Missing
+	for _, e := range v.Entries() {
+		c := cause{Entry: e.Describe()}
+		if explanation := explainForbidden(e.Message); explanation != "" && !e.IsConclusion {
+			c.Heading = string(e.Result) + ": " + explanation
 		}
-		v.Denied = append(v.Denied, row)
-	}
-
-	isDenied := func(f status.Finding) bool { return f.Object != nil && isBlocked[key{*f.Object, f.Reason}] }
-	for _, e := range v.Entries(isDenied) {
-		c := entryCause(e, paths)
-		if len(e.Group) == 1 {
-			c.Fixes = shown.omitRepeated(e.Workload, c.Fixes)
+		for _, point := range e.Group {
+			if path := paths[point.Object]; path != "" {
+				c.Workloads = append(c.Workloads, workloadLink{point.Object, path})
+			}
 		}
+		c.Workloads, c.More = firstRows(c.Workloads, output.MaxListed)
 
 		switch {
 		case e.IsStopped:
 			v.Stopped = append(v.Stopped, c)
-		case e.Result == status.NotChecked, e.Result == status.Note && !e.IsConclusion: // the table of checks has the former
-		default:
+		case e.Result != status.NotChecked: // the table of checks has those
 			v.Findings = append(v.Findings, c)
 		}
 	}
-}
-
-func blockedPoint(b status.Blocked) conclusion.Point {
-	advice := advise.Advice{Problem: cmp.Or(b.Problem, b.Message), Fixes: b.Fixes}
-	return conclusion.Point{Object: b.Object, Conclusion: scan.Conclusion{Reason: b.Reason, Advice: advice}}
-}
-
-// newCause describes a group. paths has the page of each workload.
-func newCause(g conclusion.Group, paths map[inventory.Object]string) cause {
-	var c cause
-	c.Advice, c.IsPartial = g.Advice()
-	for _, point := range g {
-		if path := paths[point.Object]; path != "" {
-			c.Workloads = append(c.Workloads, workloadLink{point.Object, path})
-		}
-	}
-	c.Workloads, c.More = firstRows(c.Workloads, output.MaxListed)
-	return c
-}
-
-func entryCause(e status.Entry, paths map[inventory.Object]string) cause {
-	c := newCause(e.Group, paths)
-	c.Chip = resultChip(e.Result)
-
-	first := e.Group[0]
-	switch {
-	case !e.IsConclusion:
-		c.Problem = cmp.Or(explainForbidden(e.Message), first.Problem)
-		if len(e.Group) > 1 && len(c.Workloads) == 0 && first.Object.Name != "" {
-			c.Others = e.Group[1:].Names(conclusion.SameHolds)
-		}
-	case len(e.Group) > 1:
-		c.Heading = e.Heading()
-	default:
-		c.Heading = first.Title + ": " + conclusion.Phrase(first.Conclusion)
-	}
-
-	if e.Result == status.Note && isPendingNow(first.Conclusion) { // the policy is not the cause, but the Pods do not run
-		c.Chip = chip{"denied", "Pending"}
-	}
-	return c
 }
 
 // setMap adds a card for each class. If the page shows one namespace, it adds only the classes that the
@@ -282,18 +213,9 @@ func newNodeTile(n nodes.Node) nodeTile {
 		t.Bar = slices.MaxFunc(bars, func(a, b bar) int { return cmp.Compare(a.Percent, b.Percent) })
 		t.Bar.Name = t.Bar.Name[strings.LastIndex(t.Bar.Name, "/")+1:] // a tile has no room for a domain
 	}
-	switch {
-	case n.Ready != "True":
-		t.State = "not ready"
-	case !n.Schedulable:
-		t.State = "cordoned"
+	states := n.States()
+	if at := slices.IndexFunc(states, func(state output.Label) bool { return state.Severity < output.Harmless }); at >= 0 {
+		t.State = states[at].Text
 	}
 	return t
-}
-
-// resultChip returns the chip for the result of a check. Only OK is green.
-func resultChip(result status.Result) chip {
-	// The Kind of a chip is its colour, which is named after the verdict that has it.
-	kinds := map[status.Result]string{status.OK: "kept", status.Warning: "warned", status.Unknown: "denied", status.Problem: "denied"}
-	return chip{kinds[result], string(result)}
 }

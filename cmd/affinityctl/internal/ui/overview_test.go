@@ -24,7 +24,7 @@ func TestOverview_NamesPendingWorkloadsUnderBlockedNow(t *testing.T) {
 
 func TestPages_ShowPendingPodsInRedWhateverTheCause(t *testing.T) {
 	handler := serveSnapshot(t, taintedNodes+pendingPod)
-	for target, want := range map[string]string{"/": `denied">Pending<`, "/applications": `denied">it has Pending Pods`} {
+	for target, want := range map[string]string{"/": `denied"><p class="heading">Note: Pod shop/synced: it has Pending Pods`, "/applications": `denied">it has Pending Pods`} {
 		page := call(handler, http.MethodGet, target, "", nil).Body.String()
 		if !strings.Contains(page, want) {
 			t.Errorf("%s lacks %q: %s", target, want, page)
@@ -56,7 +56,7 @@ func TestOverview_ShowsSharedCauseOnce(t *testing.T) {
 	handler := serveSnapshot(t, taintedNodes+pendingPod+"---\n"+strings.Replace(pod, "name: synced", "name: second", 1))
 
 	page := call(handler, http.MethodGet, "/", "", nil).Body.String()
-	for _, once := range []string{"2 workloads cannot schedule Pods (", "Pod shop/synced</a>", "Pod shop/second</a>", `denied">Pending<`} {
+	for _, once := range []string{"2 workloads cannot schedule Pods (", "Pod shop/synced</a>", "Pod shop/second</a>", `denied"><p class="heading">Note:`} {
 		if strings.Count(page, once) != 1 {
 			t.Errorf("want %q once: %s", once, page)
 		}

@@ -9,45 +9,14 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file builds the web UI page that shows the nodes on which a Pod can be scheduled. The page has a card for each
-// result, and a table with a column for each Pod and a row for each node. In the report, an Item is one Pod. Its Matrix
+// This file builds the web UI page that shows the nodes on which a Pod can be scheduled. The page has the answer of
+// the command, and a table with a column for each Pod and a row for each node. In the report, an Item is one Pod. Its Matrix
 // has a row for each node, its Candidates are the nodes on which it fits, and its Winner is the node that it would get.
 
-// previewChip returns the chip for a preview's verdict.
-func previewChip(i *preview.Item) chip {
-	switch i.Verdict {
-	case placement.Fits:
-		return chip{"kept", string(i.Verdict)}
-	case placement.MayFit:
-		return chip{"warned", "may fit"}
-	case placement.NoCapacity:
-		return chip{"warned", string(i.Verdict)}
-	}
-	return chip{"denied", string(i.Verdict)}
-}
-
-// previewFixes lists the single changes that would make the Pod fit, each with the nodes that it
-// would open.
-func previewFixes(i *preview.Item) []string {
-	const maxNodesPerFix = 3
-	var lines []string
-	for _, same := range output.GroupBy(i.Matrix, func(row preview.Row) string { return row.Fix }) {
-		if fix := same[0].Fix; fix != "" && len(lines) < maxFixes {
-			nodes := output.MapSlice(same, func(row preview.Row) string { return row.Node })
-			lines = append(lines, fix+": "+output.Some(nodes, maxNodesPerFix))
-		}
-	}
-	return lines
-}
-
-const (
-	maxFixes   = 5
-	maxColumns = 8 // Pods shown in the table
-)
+const maxColumns = 8 // Pods shown in the table
 
 // nodeRow is a row of the results table: each Pod's result on one node.
 type nodeRow struct {
@@ -65,42 +34,11 @@ type cell struct {
 }
 
 type previewView struct {
-	preview.Report
-	pages
-	Subject   string // the objects that were evaluated
-	Answer    string
+	answerView
+	Columns   []preview.Item
 	Rows      []nodeRow
+	NodePages pages
 	More      int // Pods that are not in the table
-	Submitted bool
-}
-
-// previewCard is the result for a Pod, and for the others that have the same result.
-type previewCard struct {
-	*preview.Item
-	Cause  output.Cause
-	Others int
-	Nodes  []string // that the scheduler would choose
-}
-
-// Cards returns the results to show above the table.
-func (v *previewView) Cards() []previewCard {
-	return output.MapSlice(v.Groups(), func(same []*preview.Item) previewCard {
-		nodes, _ := firstRows(preview.Destinations(same), pageSize)
-		return previewCard{Item: same[0], Cause: preview.Cause(same), Others: len(same) - 1, Nodes: nodes}
-	})
-}
-
-// RemarkTexts returns the remarks, without the flags that they recommend.
-func (v *previewView) RemarkTexts() []string {
-	return output.MapSlice(v.Remarks, func(note output.Note) string { return note.Text })
-}
-
-// isRejected reports whether the API server or the webhook would refuse to create the Pod.
-func isRejected(item *preview.Item) bool { return item.Rejected != "" }
-
-// AnyAdmitted reports whether some Pod would be created, so that its results differ by node.
-func (v *previewView) AnyAdmitted() bool {
-	return slices.ContainsFunc(v.Items, func(item preview.Item) bool { return !isRejected(&item) })
 }
 
 // maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
@@ -130,7 +68,7 @@ func queryPreview(req *viewRequest) (query, error) {
 		return query{}, nil // the form is empty
 	}
 
-	if text := req.FormValue("replicas"); text != "" {
+	if text := req.field("replicas"); text != "" {
 		replicas, err := strconv.Atoi(text)
 		if err != nil {
 			return query{}, invalidInput("replicas %q is not an integer", text)
@@ -145,31 +83,25 @@ func queryPreview(req *viewRequest) (query, error) {
 }
 
 func fillPreview(req *viewRequest, q query) (any, error) {
-	v := &previewView{Submitted: !q.empty(), pages: pages{links: req.links()}}
-	if !v.Submitted {
-		return v, nil
+	if q.empty() {
+		return &previewView{}, nil
 	}
-
 	report, err := read[preview.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
-	v.Report = report
-	v.Subject = cmp.Or(req.field("object"), describeManifest(q.Stdin))
-	v.Answer = report.Headline()
+	subject := "Preview of " + cmp.Or(req.field("object"), describeManifest(q.Stdin))
+	v := &previewView{answerView: newAnswerView(req, subject, report.Answer())}
 
-	// Keep only the Pods. The page shows the conclusion about a whole workload in a separate card.
-	v.Items = slices.DeleteFunc(slices.Clone(v.Items), func(item preview.Item) bool { return item.IsWorkload })
-
-	// The table has a column for each Pod and a row for each node.
-	var columns []preview.Item
-	columns, v.More = firstRows(v.Items, maxColumns)
-	v.Rows, v.pages = paginate(req, rankedRows(columns))
+	// The table has a row for each node, and a column for each Pod that would be created.
+	pods := slices.DeleteFunc(slices.Clone(report.Items), func(item preview.Item) bool { return item.IsWorkload || item.Rejected != "" })
+	v.Columns, v.More = firstRows(pods, maxColumns)
+	v.Rows, v.NodePages = paginateBy(req, "node-page", rankedRows(v.Columns))
 	for n := range v.Rows {
-		v.Rows[n].Cells = make([]cell, len(columns))
+		v.Rows[n].Cells = make([]cell, len(v.Columns))
 	}
-	for i := range columns {
-		fillColumn(&columns[i], v.Rows, i)
+	for i := range v.Columns {
+		fillColumn(&v.Columns[i], v.Rows, i)
 	}
 	return v, nil
 }
@@ -247,5 +179,6 @@ func fillColumn(item *preview.Item, rows []nodeRow, column int) {
 		*winner = cell{Kind: "running", Text: "keeps running"}
 	} else {
 		winner.Kind = "winner"
+		winner.Text += item.DescribeTie()
 	}
 }

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file renders the HTML templates of the web UI.
@@ -30,52 +31,46 @@ var parsedTemplates = sync.OnceValue(func() *template.Template {
 		// Text.
 		"age":              output.Age,
 		"bars":             nodeBars,
+		"capitalize":       capitalize,
+		"colour":           func(severity output.Severity) string { return colours[severity] },
 		"explainForbidden": explainForbidden,
-		"fixes":            previewFixes,
+		"firstListed":      func(names []string) []string { return names[:min(len(names), output.MaxListed)] },
+		"forPage":          forPage,
 		"join":             strings.Join,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,
-		"some":             func(names []string) string { return output.Some(names, output.MaxListed) },
+		"some":             output.JoinShort,
 		"splitAfter":       strings.SplitAfter,
 		"splitClasses":     splitClasses,
 		"splitNotes":       splitNotes,
 		"timestamp":        timestamp,
-		"ways":             output.Ways,
+		"verdicts":         func() []review.Kind { return verdicts },
+		"ways":             output.DescribeWays,
+		"words":            strings.Fields,
 
 		// Links.
 		"applicationPath": applicationPath,
 		"denialPath":      denialPath,
 		"path":            path,
 		"workloadPath":    workloadPath,
-
-		// Chips.
-		"chip":           func(kind, text string) chip { return chip{kind, text} },
-		"conclusionChip": conclusionChip,
-		"denialChip":     denialChip,
-		"findingChip":    findingChip,
-		"partChip":       partChip,
-		"placeChip":      placeChip,
-		"previewChip":    previewChip,
-		"releaseChips":   releaseChips,
-		"resultChip":     resultChip,
-		"standChip":      standChip,
-		"stateChip":      stateChip,
-		"workloadChips":  workloadChips,
-	}).Funcs(linkFuncs(nil)).ParseFS(assets, "assets/*.html"))
+	}).Funcs(requestFuncs(nil)).ParseFS(assets, "assets/*.html"))
 })
 
 // plainTemplates render the frame and the errors, which link to no object.
 var plainTemplates = sync.OnceValue(func() *template.Template { return bindTemplates(nil) })
 
-// bindTemplates returns the templates with the linkFuncs of a request.
+// bindTemplates returns the templates with the requestFuncs of a request.
 func bindTemplates(req *viewRequest) *template.Template {
-	return template.Must(parsedTemplates().Clone()).Funcs(linkFuncs(req))
+	return template.Must(parsedTemplates().Clone()).Funcs(requestFuncs(req))
 }
 
-// linkFuncs returns the functions for links that depend on the user and the cluster. They are functions, because a
-// nested template cannot reach the data of its page.
-func linkFuncs(req *viewRequest) template.FuncMap {
-	return template.FuncMap{"classPath": req.classPath, "namespacePath": req.namespacePath, "nodePath": req.nodePath}
+// requestFuncs returns the functions for the links and options that depend on the user and the cluster. They are
+// functions, because a nested template cannot reach the data of its page.
+func requestFuncs(req *viewRequest) template.FuncMap {
+	return template.FuncMap{
+		"actionFor": req.actionFor, "classPath": req.classPath, "namespacePath": req.namespacePath, "nodePath": req.nodePath,
+		"classChoices": req.classChoices, "nodeChoices": req.nodeChoices, "taintChoices": req.taintChoices,
+	}
 }
 
 // render executes a template of the view.
@@ -191,9 +186,10 @@ func withoutCarriageReturns(text string) string { return strings.ReplaceAll(text
 // pages is the pagination state of a list.
 type pages struct {
 	links
-	Page  int // the current page, from 1
-	Last  int // the last page
-	Count int // the number of rows on all pages
+	Parameter string // of the URL, which selects the page
+	Page      int    // the current page, from 1
+	Last      int    // the last page
+	Count     int    // the number of rows on all pages
 }
 
 const pageSize = 100
@@ -213,13 +209,16 @@ func (p pages) Next() int {
 }
 
 // paginate returns the rows of the page that the request selects.
-func paginate[T any](req *viewRequest, all []T) ([]T, pages) {
+func paginate[T any](req *viewRequest, all []T) ([]T, pages) { return paginateBy(req, "page", all) }
+
+// paginateBy is like paginate for a view that has several lists.
+func paginateBy[T any](req *viewRequest, parameter string, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
-	page, _ := strconv.Atoi(req.FormValue("page")) // an invalid number selects the first page
+	page, _ := strconv.Atoi(req.FormValue(parameter)) // an invalid number selects the first page
 	page = min(max(page, 1), last)
 
 	rows := all[(page-1)*pageSize : min(page*pageSize, len(all))]
-	return rows, pages{links: req.links(), Page: page, Last: last, Count: len(all)}
+	return rows, pages{links: req.links(), Parameter: parameter, Page: page, Last: last, Count: len(all)}
 }
 
 // timestamp formats a time as the API does.

@@ -100,7 +100,7 @@ func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
 		return "", "", err
 	}
 
-	form, formErr := req.render(req.view.template+"-form", data)
+	form, formErr := req.render(req.view.template+"-form", req.links())
 	warnings, warningsErr := req.render("notes", req.warnings)
 	content, contentErr := req.render(req.view.template, data)
 	return form, warnings + content, errors.Join(formErr, warningsErr, contentErr)
@@ -168,23 +168,9 @@ func menuItems(at, namespace string, user access) []menuItem {
 	return items
 }
 
-// submittedForm is the data of a view's form after its query has failed. Each list of options holds
-// at most the submitted value, because the other options would have come from the result of the query.
-// The fields that writeFormError leaves empty exist so that the form templates can refer to them.
-type submittedForm struct {
-	links
-	Submitted                               bool
-	Namespace                               string
-	Classes, Taints, Sorts, Verdicts, Nodes []string
-}
-
 // writeFormError responds with the view's form as it was submitted, and the error below it.
 func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
-	l := req.links()
-	chosen := func(name string) []string { return strings.Fields(l.Has(name)) } // Has returns the submitted value
-	form, formErr := req.render(req.view.template+"-form", submittedForm{
-		links: l, Classes: chosen("class"), Taints: chosen("taint"), Sorts: chosen("sort"), Verdicts: chosen("verdict"),
-	})
+	form, formErr := req.render(req.view.template+"-form", req.links())
 	body, bodyErr := req.render("form-error", req.newFault(failure))
 
 	hasForm := form != "" && formErr == nil && bodyErr == nil

@@ -320,21 +320,6 @@ func TestViews_ShowNotesOfAllQueries(t *testing.T) {
 	}
 }
 
-func TestViews_AllowedViolationIsNotGreen(t *testing.T) {
-	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
-		stand := `"verdict":"Allowed","reason":` + reason
-		handler := newTestHandler(t, &fakeBackend{says: map[string]string{"denials": "{}",
-			"workloads": fmt.Sprintf(`{"releases":[{"name":"web","parts":[{%s}]}],"workloads":[{"release":"/web","verdict":"Allowed","spared":%t}]}`, stand, !kept),
-			"impact":    `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
-		}})
-		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
-			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "Allowed with violations") == kept {
-				t.Errorf("%s of %s: kept is not %t", target, reason, kept)
-			}
-		}
-	}
-}
-
 // Browsers submit forms with CRLF line endings.
 func TestViews_RedisplaySubmittedManifest(t *testing.T) {
 	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"preview": "{}", "impact": "{}"}})
@@ -385,7 +370,7 @@ func TestForms_KeepInputAfterError(t *testing.T) {
 func TestImpact_ShowsBrokenReservation(t *testing.T) {
 	const said = `{"findings":[{"severity":"problem","problem":"node a is open","fixes":[{"text":"keep the taint"}]}]}`
 	body := call(newTestHandler(t, &fakeBackend{says: map[string]string{"impact": said}}), "GET", "/impact?manifest=a", "", nil).Body.String()
-	if !strings.Contains(body, `"note stop">After the change: node a is open.`) || !strings.Contains(body, "keep the taint") {
+	if !strings.Contains(body, `"denied"><p class="heading">Problem after the change: node a is open`) || !strings.Contains(body, "keep the taint") {
 		t.Error(body)
 	}
 }

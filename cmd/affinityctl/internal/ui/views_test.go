@@ -45,19 +45,8 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 		{"a note leaves its check complete", "/", "status", `{"result":"OK","checks":[{"name":"workloads","result":"OK","findings":[{"result":"Note"}]}]}`,
 			[]string{"No problems found"}, []string{"Not fully checked"}},
 		{"a healthy overview has no alarming word", "/", "status", `{"result":"NotChecked","checks":[{"name":"workloads","result":"OK"}]}`,
-			[]string{"No problems found", "None of the workloads"}, []string{"NotChecked", "Blocked now"}},
+			[]string{"No problems found"}, []string{"NotChecked", "Blocked now"}},
 		{"a policy that was not read gives no list of namespaces", "/namespaces", "status", unreadPolicy, []string{"do not allow reading nodes"}, []string{"is governed", "sandbox"}},
-		{"a blocked workload is listed once", "/", "status", `{"result":"Problem","blocked":[{"object":{"name":"web"},"missing":2,"reason":"FenceBroken","message":"first"}],
-			"checks":[{"name":"workloads","result":"Problem","findings":[{"result":"Warning","message":"third"},{"result":"Problem","object":{"name":"web"},"reason":"FenceBroken","message":"again"},
-			{"result":"Problem","object":{"name":"web"},"reason":"VolumeOutsideClass","message":"second","fixes":[{"text":"look","command":"kubectl get pvc"},{"text":"again"}]}]}]}`,
-			[]string{"Problems found: 2 problems, 1 warning", "2 Pods missing first", "second Fix: look kubectl get pvc Copy", "third"}, []string{"again"}},
-		{"a fix is shown once for each workload", "/", "status", `{"blocked":[{"object":{"name":"web"},"message":"m1","fixes":[{"text":"grant"}]}],
-			"checks":[{"name":"workloads","findings":[{"result":"Warning","workload":{"name":"web"},"message":"m2","fixes":[{"text":"grant"}]},
-			{"result":"Warning","workload":{"name":"db"},"message":"m3","fixes":[{"text":"grant"}]}]}]}`,
-			[]string{"m1 Fix: grant", "m2", "m3 Fix: grant"}, []string{"m2 Fix"}},
-		{"a workload's page shows each fix once", "/applications/shop/-?workload=Deployment/web", "workloads", `{"workloads":[{"object":{"kind":"Deployment","name":"web"},
-			"findings":[{"problem":"m1","fixes":[{"text":"grant"}]},{"problem":"m2","fixes":[{"text":"grant"}]},{"problem":"m3","fixes":[{"text":"restart"}]}]}]}`,
-			[]string{"m1 Fix: grant", "m2", "m3 Fix: restart"}, []string{"m2 Fix"}},
 		{"unread Tenants leave the allow-list unknown", "/namespaces", "status", `{"checks":[{"name":"workloads"}],"namespaces":[{"name":"shop","mode":"deny","tenantsUnread":true}]}`,
 			[]string{"shop deny unknown unknown", "without class settings sandbox"}, []string{"any"}},
 		{"denials are sorted into sections", "/denials", "denials", `{"denials":[{"message":"m4","verdict":"Denied","state":"Resolved"},{"message":"m3","verdict":"Denied","state":"Unknown"},
@@ -67,10 +56,7 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 			[]string{"m1"}, []string{"m2"}},
 		{"a Pending workload has the scheduler's reason", "/applications/shop/-?workload=Deployment/web", "workloads",
 			`{"workloads":[{"object":{"kind":"Deployment","namespace":"shop","name":"web"},"state":"Pending","pending":1,"unschedulable":"2 Insufficient cpu"}]}`,
-			[]string{"1 Pod Pending", "2 Insufficient cpu"}, nil},
-		{"a Pending workload without a finding has its cause", "/applications/shop/-?workload=Deployment/web", "workloads",
-			`{"workloads":[{"object":{"kind":"Deployment","name":"web"},"conclusion":{"result":"Pending","reason":"Unschedulable","problem":"m1","fixes":[{"text":"m2"}]}}]}`,
-			[]string{"Current findings", "Unschedulable m1", "Fix: m2"}, nil},
+			[]string{"State Pending", "2 Insufficient cpu"}, nil},
 		{"the filter for a class shows who prefers it", "/applications?class=standard", "workloads", `{"workloads":[{"object":{"name":"w1"},"classes":["standard"]},
 			{"object":{"name":"w2"},"preferredDefault":{"class":"standard"}},{"object":{"name":"w3"},"classes":["gpu"]},{"object":{"name":"w4"}}]}`,
 			[]string{"2 workloads", "w1", "w2", "standard (preferred)"}, []string{"w3", "w4"}},
@@ -81,20 +67,11 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 			[]string{"other", "do not allow reading nodes."}, []string{"forbidden"}},
 		{"problems and the source of a class", "/applications/shop/db", "workloads", `{"releases":[{"name":"db","verdict":"Allowed","problems":[{"reason":"VolumeOutsideClass","problem":"m1","objects":[{"kind":"Pod","name":"db-0"}]}],
 			"parts":[{"verdict":"Allowed","class":"dc1,gpu","classSource":"its annotation","injected":true}]}]}`,
-			[]string{"VolumeOutsideClass m1 Pod db-0", "dc1 gpu from its annotation injected"}, nil},
-		{"a preview without candidates", "/preview?manifest=a", "preview", `{"items":[{"verdict":"Fits","running":true,"winner":"n1"},{"verdict":"Unsatisfiable","rejected":"m1"},{"verdict":"NoCapacity","oldPods":2,"nodePools":["spot"]}]}`,
-			[]string{"cannot be scheduled", "Unsatisfiable It would not be created. m1", "NoCapacity", "2 old Pods", "NodePool spot", "keeps running on n1"}, []string{"would choose", "Results by node"}},
-		{"a drain shows its summary, and links instead of flags", "/drain?node=a", "drain", `{"candidate":"a","elsewhere":[{"pod":"s/p1"},{"pod":"s/bare"}],"unmanaged":["s/bare"],
+			[]string{"VolumeOutsideClass: Pod db-0: m1", "dc1 gpu from its annotation injected"}, nil},
+		{"a drain shows its summary, and links instead of flags", "/drain?node=a", "drain", `{"candidate":"a",
 			"summary":{"headline":"m0","causes":[{"reason":"NoPlace","kind":"Pod","names":["s/p1","s/p2"],"problem":"m1","option":{"text":"m2","flag":"--whole-node"}}],
 			"notes":[{"text":"m3","flag":"-n","value":"ops"},{"text":"m4"},{"text":"m5","flag":"--no-require-same"}]}}`,
-			[]string{"m0", "NoPlace Pod s/p1, s/p2", "m1", "m2", "Reserve a whole node", "m3 Use namespace ops", "Where each Pod would go", "m4"}, []string{"--", "m5", "s/bare"}},
-		{"a denied placeholder blocks no drain", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{"denied":"use -n ops"}}`, []string{"No placeholder"}, []string{"block", "can be scheduled", "-n"}},
-		{"a denied placeholder is no step of a plan", "/drain?node=a,b", "maintain", `{"summary":{"headline":"m1"},"steps":[{"placeholders":[{"denied":"use -n ops"}]}]}`, []string{"m1", "Steps"}, []string{"Reserve", "-n"}},
-		{"the requests of a placeholder are separated", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{"requests":{"cpu":"2","memory":"4Gi"}}}`,
-			[]string{"requests 2 cpu and 4Gi memory. It can"}, nil},
-		{"a placeholder without requests", "/drain?node=a", "drain", `{"candidate":"a","placeholder":{}}`, []string{"requests no resources, like the Pods"}, nil},
-		{"an impact that no verdict shows", "/impact?manifest=a", "impact", `{"rejected":["m1"],"caveats":["m2"],"changes":[{"object":{"name":"a"},"after":{"pending":"m3"},"problem":"m3"},{"object":{"name":"b"},"after":{"reserved":"gpu"},"effect":"m4"}]}`,
-			[]string{"The change fails the check: the API server would reject it", "would reject this change: m1", "m2", "Pending if recreated m3", "reserved for gpu m4"}, nil},
+			[]string{"m0", "Pod s/p1, s/p2: m1", "m2", "Reserve a whole node", "m3 Use namespace ops", "m4", "m5 (only on the command line)"}, []string{"--"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			reports := map[string]string{"nodes": twoNodes, "denials": "{}", "access": `{"Namespaces":["sandbox","shop"]}`}
@@ -116,21 +93,35 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 	}
 }
 
+func TestViews_ViolationIsNotGreen(t *testing.T) {
+	const audited = `{apiVersion: v1, kind: Namespace, metadata: {name: lab, labels: {affinity.cozystack.io/enforce: audit}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: strays, namespace: lab, annotations: {affinity.cozystack.io/class: general}},
+  spec: {nodeName: spare-1, nodeSelector: {pool: none}, containers: [{name: main, image: a}]}, status: {phase: Running}}`
+	handler := serveTwoPools(t, audited)
+	for target, isGreen := range map[string]bool{
+		"/applications?namespace=lab": false, "/applications/lab/-": false, "/applications/shop/-?workload=Deployment/db": true,
+	} {
+		if page := call(handler, http.MethodGet, target, "", nil).Body.String(); strings.Contains(page, ` kept"`) != isGreen {
+			t.Errorf("%s: want green: %t: %s", target, isGreen, wordsOf(page))
+		}
+	}
+}
+
 func TestClasses_OnlyFaultsAreRed(t *testing.T) {
 	for fields, red := range map[string]bool{
 		`"nodeCounts":{"matching":2,"ready":1},"exclusive":{"taints":[{"key":"gpu"}]}`: false,
-		`"nodeCounts":{"matching":0}`:                         false,
-		`"nodeCounts":{"matching":2}`:                         true,
-		`"nodeCounts":{"matching":2,"ready":2,"untainted":1}`: true,
-		`"invalid":"no selector"`:                             true,
+		`"nodeCounts":{"matching":0}`:                                        false,
+		`"nodeCounts":{"matching":2}`:                                        true,
+		`"nodeCounts":{"matching":2,"ready":2,"untainted":1},"exclusive":{}`: true,
+		`"invalid":"no selector"`:                                            true,
 	} {
 		class := fmt.Sprintf(`{"name":"dc1","enforcementAction":"Deny",%s}`, fields)
 		for target, reports := range map[string]map[string]string{
-			"/":            {"status": `{"checks":[{"name":"workloads"}],"classes":[` + class + `]}`},
 			"/classes":     {"classes": `{"classes":[` + class + `]}`},
 			"/classes/dc1": {"classes": class},
 		} {
-			if _, html := renderText(t, reports, target); strings.Contains(html, "chip denied") != red {
+			if _, html := renderText(t, reports, target); strings.Contains(html, ` denied"`) != red {
 				t.Errorf("%s with %s: red is not %t", target, fields, red)
 			}
 		}

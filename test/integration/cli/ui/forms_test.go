@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	shortFormButton    = `form[method=get] button`
-	manifestFormButton = `#manifest-form button`
+	shortFormButton    = `main form button`
+	manifestFormButton = `#manifest-form button:not([value=fields])`
 )
 
 func TestImpact_AnswersWhatWasEntered(t *testing.T) {
@@ -24,8 +24,8 @@ func TestImpact_AnswersWhatWasEntered(t *testing.T) {
 
 	for _, tt := range []struct{ what, of, to, want, colour string }{
 		{"mode", "tenant-globex", "deny", "Effect on all namespaces of setting namespace tenant-globex to deny mode: The change", ""},
-		{"label", "fra1-a", "rack=r1 disk-", "Effect on all namespaces of labelling node fra1-a with rack=r1 disk-: The change fails", "stop"},
-		{"label", "fra1-a", "rack=r1", "The change is safe", "safe"},
+		{"label", "fra1-a", "rack=r1 disk-", "Effect on all namespaces of labelling node fra1-a with rack=r1 disk-: The change fails", "headline.denied"},
+		{"label", "fra1-a", "rack=r1", "The change is safe", "headline.kept"},
 		{"label", "fra1-a", "disk: ssd", `"disk:" is not a label`, "stop"},
 		{"label", "fra1-a", "", "Enter at least one label", "stop"},
 		{"label", "fra1-z", "rack=r1", "Node fra1-z does not exist", "stop"},
@@ -36,7 +36,7 @@ func TestImpact_AnswersWhatWasEntered(t *testing.T) {
 		follow(t, tab, shortFormButton)
 		assertShows(t, tab, tt.to, tt.want)
 		assertOmits(t, tab, tt.to, "standard input", "document 1")
-		if tt.colour != "" && !evaluate[bool](t, tab, `!!document.querySelector("#live .note.`+tt.colour+`")`) {
+		if tt.colour != "" && !evaluate[bool](t, tab, `!!document.querySelector("#live .`+tt.colour+`")`) {
 			t.Errorf("%q does not get the colour %q", tt.to, tt.colour)
 		}
 		assertAccessible(t, tab, screens[0], tt.to)
@@ -109,10 +109,10 @@ func TestImpact_KeepsTheFormThatWasNotSubmitted(t *testing.T) {
 		t.Fatalf("after the short form, the manifest is %q", got)
 	}
 
-	do(t, tab, chromedp.Click(chromedp.CSS("details.ask summary")))
+	fill(t, tab, "[name=what]", "label")
 	follow(t, tab, manifestFormButton)
 	assertShows(t, tab, "the manifest", "applying Namespace analytics")
-	if got := valueOf(t, tab, "[name=to]"); got != "deny" {
+	if got := valueOf(t, tab, "[name=what]") + " " + valueOf(t, tab, "[name=to]"); got != "label deny" {
 		t.Errorf("after the manifest, the short form has %q", got)
 	}
 }

@@ -52,7 +52,7 @@ func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 	follow(t, tab, "form.filter button")
 	assertOmits(t, tab, "the search", "analytics/notebook")
 	follow(t, tab, "tbody th a")
-	assertShows(t, tab, "the workload", "Deployment analytics/crawler State 2 Pods blocked", "denied (FenceBroken) Class frankfurt", "Current findings")
+	assertShows(t, tab, "the workload", "State Blocked", "denied (FenceBroken) Denied Class frankfurt", "Current findings Deployment analytics/crawler is missing 2 Pods")
 	assertOmits(t, tab, "the workload", "notebook")
 }
 
@@ -61,11 +61,11 @@ func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {
 	base := logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))
 	do(t, tab, chromedp.Navigate(base+"/drain?node=fra1-a,fra1-b,fra1-c,fra2-a,fra2-b&parallel=4"))
 	const group = "Pod tenant-acme/postgres-5d8f-0, tenant-acme/postgres-5d8f-1"
-	assertShows(t, tab, "the plan", group, "tenant-acme-shop/cart-5d8f-0 fits on no node")
+	assertShows(t, tab, "the plan", group, "Pod tenant-acme-shop/cart-5d8f-0")
 	assertAccessible(t, tab, screens[0], "the plan")
 	follow(t, tab, `a.action[href*="rolling"]`)
 	assertShows(t, tab, "the rolling plan", group)
-	assertOmits(t, tab, "the rolling plan", "tenant-acme-shop/cart-5d8f-0 fits on no node", "Plan a rolling maintenance")
+	assertOmits(t, tab, "the rolling plan", "Pod tenant-acme-shop/cart-5d8f-0", "Plan a rolling maintenance")
 	if !evaluate[bool](t, tab, `document.querySelector("[name=rolling]").checked`) {
 		t.Error("the form does not show the option")
 	}

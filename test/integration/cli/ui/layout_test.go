@@ -1,9 +1,14 @@
 package ui
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 // layoutFaults is a script that lists what is glued, cut or broken on a page.
@@ -19,7 +24,7 @@ const layoutFaults = `(() => {
 		if (scrolls && !element.querySelector(".graph, .matrix")) add("cut", element);
 	}
 
-	for (const list of all("* + .feed, * + .steps")) {
+	for (const list of all("* + .feed")) {
 		if (list.getBoundingClientRect().top - list.previousElementSibling.getBoundingClientRect().bottom < 4) add("touches what is above it", list);
 	}
 
@@ -27,22 +32,39 @@ const layoutFaults = `(() => {
 		if (button.getClientRects().length > 1) add("button on two lines", button);
 	}
 
-	for (const cell of all("td[data-is=Addresses]")) {
+	// Only a name that is longer than any word may break between two letters.
+	for (const cell of all("#live td, #live th")) {
 		const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT);
 		while (texts.nextNode()) {
-			for (const address of texts.currentNode.data.matchAll(/[0-9.]{7,}/g)) {
+			for (const word of texts.currentNode.data.matchAll(/(?<!\S)([0-9.]{7,}|\(?[A-Za-z]{2,18}[),:.]?)(?!\S)/g)) {
 				const range = new Range();
-				range.setStart(texts.currentNode, address.index);
-				range.setEnd(texts.currentNode, address.index + address[0].length);
-				if (range.getClientRects().length > 1) add("address on two lines", cell);
+				range.setStart(texts.currentNode, word.index);
+				range.setEnd(texts.currentNode, word.index + word[0].length);
+				if (range.getClientRects().length > 1) add(word[0] + " is on two lines", cell);
 			}
 		}
 	}
 	return faults;
 })()`
 
+// longNames has objects whose names have the greatest length, and no place to break a line.
+var longNames = strings.ReplaceAll(`
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: LONG, labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/default-class: LONG}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: LONG}, spec: {nodeSelector: {pool: LONG}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: LONG, labels: {pool: LONG}}, spec: {taints: [{key: LONG, effect: NoSchedule}]}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: LONG, namespace: LONG}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: LONG, namespace: LONG, labels: {helm.toolkit.fluxcd.io/name: LONG, helm.toolkit.fluxcd.io/namespace: LONG}},
+  spec: {nodeName: fra1-a, containers: [{name: main, image: example.com/long}]}}`, "LONG", strings.Repeat("m0n", 21))
+
 func TestEveryView_Layout(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	file := filepath.Join(t.TempDir(), "long.yaml")
+	objects.Must(t, os.WriteFile(file, []byte(fixtureText(t)+longNames), 0o600))
+	at := startLabelledOnlyUI(t, "--snapshot", file)
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
 	for _, view := range expectedViews {

@@ -35,8 +35,8 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 	}{
 		{"overview", "/", chromedp.CaptureScreenshot(), []string{"4 Allowed", "1 Denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
 		{"", "/applications/shop/-?workload=Deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
-		{"", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", nil, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "Cordon"}},
-		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "The scheduler would choose"}},
+		{"", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", nil, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "cordon"}},
+		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "would go to"}},
 	} {
 		do(t, tab, chromedp.Navigate(base+view.path))
 		awaitText(t, tab, view.shows...)

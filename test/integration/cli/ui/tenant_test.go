@@ -70,7 +70,7 @@ func TestViews_InstalledServer(t *testing.T) {
 			{`nav a[href*="/applications"]`, []string{"2 workloads", "tenant-acme/postgres"}},
 			{`nav a[href*="/denials"]`, []string{"Current denials", "tenant-acme/reports"}},
 			{`nav a[href*="/namespaces"]`, []string{"1 namespace,", "tenant-acme deny frankfurt fast-disk frankfurt"}},
-			{`nav a[href*="/classes"]`, []string{"Allowed in tenant-acme", "yes, default", "topology.kubernetes.io/region is fra"}},
+			{`nav a[href*="/classes"]`, []string{"Allowed in tenant-acme", "yes, default", "topology.kubernetes.io/region=fra"}},
 			{`main a[href*="/classes/frankfurt"]`, []string{"nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme/reports"}},
 		} {
 			if step.link != "" {
@@ -90,7 +90,7 @@ func TestViews_InstalledServer(t *testing.T) {
 		assertAccessible(t, tab, screens[2], "/")
 		evaluate[bool](t, tab, `document.querySelector("[name=namespace]").value = "analytics", true`)
 		follow(t, tab, "main button")
-		assertShows(t, tab, "/", "Overview of analytics", "analytics/crawler", "2 Pods missing", "log-shippers")
+		assertShows(t, tab, "/", "Overview of analytics", "analytics/crawler", "is missing 2 Pods", "log-shippers")
 		assertOmits(t, tab, "/", "forbidden", "amsterdam")
 		assertAccessible(t, tab, screens[2], "/")
 

@@ -35,7 +35,8 @@ type Detail struct {
 	seen      coverage
 }
 
-func selectorText(c *describe.Class) string {
+// SelectorText formats the selector and the terms of a class.
+func SelectorText(c *describe.Class) string {
 	return (&v1alpha1.AffinityClassSpec{NodeSelector: c.Selector, NodeSelectorTerms: c.Terms}).Text()
 }
 

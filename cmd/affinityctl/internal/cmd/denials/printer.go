@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -17,13 +18,10 @@ func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"},
 		Wide:   3, // only -o wide shows the last three columns
-		Notes:  slices.Clone(r.Notes),
+		Notes:  r.AllNotes(),
 	}
 	if len(r.Notes) == 0 {
 		list.Empty = "No recent denials."
-	}
-	if r.StateError != "" {
-		list.Notes = append(list.Notes, "could not determine which problems are current: "+r.StateError)
 	}
 
 	for _, group := range GroupByCause(r.Denials) {
@@ -33,6 +31,24 @@ func (r *Report) Listing() output.Listing {
 		list.Rows = append(list.Rows, rows...)
 	}
 	return list
+}
+
+// AllNotes returns the Notes, and why the states are unknown.
+func (r *Report) AllNotes() []string {
+	if r.StateError == "" {
+		return r.Notes
+	}
+	return append(slices.Clone(r.Notes), "could not determine which problems are current: "+r.StateError)
+}
+
+// Labels returns the reason and the verdict of a denial, and whether it is resolved.
+func (d Denial) Labels() []output.Label {
+	reason, verdict := output.Label{Severity: output.Harmless, Text: d.Reason}, conclusion.VerdictLabel(d.Verdict)
+	if d.State != Resolved {
+		return []output.Label{reason, verdict}
+	}
+	verdict.Severity = output.Harmless
+	return []output.Label{reason, verdict, {Severity: output.Safe, Text: string(d.State)}}
 }
 
 func tableRow(d Denial) output.Row {

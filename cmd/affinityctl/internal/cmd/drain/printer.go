@@ -5,10 +5,17 @@ import (
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
+
+// Answer returns the wording of the report for the web UI.
+func (r *Report) Answer() output.Answer {
+	return r.Summary.Answer(append(r.describeDestinations(), r.describePlaceholder()...)...)
+}
 
 // Text formats the answer and its causes, and then the placeholder, wrapped to width.
 func (r *Report) Text(width int) string {
@@ -18,69 +25,81 @@ func (r *Report) Text(width int) string {
 		p.Line(0, "")
 	}
 	p.Causes(r.Summary.Causes)
-	r.printDestinations(p, "Pod", r.Elsewhere)
-	r.printDestinations(p, "Machine", r.Machines)
+	p.Entries(r.describeDestinations()...)
 
-	if r.Placeholder != nil {
+	if placeholder := r.describePlaceholder(); len(placeholder) > 0 {
 		p.Line(0, "")
-		r.printPlaceholder(p)
+		p.Entries(placeholder...)
 	}
 	p.Notes(r.Summary.Notes)
 	return p.String()
 }
 
-// printDestinations says where the Pods or Machines go that no cause names.
-func (r *Report) printDestinations(p *output.SummaryPrinter, kind string, evicted []Elsewhere) {
-	var names, nodes []string
-	for _, e := range evicted {
-		namesIt := func(c output.Cause) bool { return c.Kind == kind && slices.Contains(c.Names, e.Pod) }
-		if !slices.ContainsFunc(r.Summary.Causes, namesIt) {
-			names = append(names, e.Pod)
-			nodes = append(nodes, e.Node)
-		}
-	}
-	if len(names) == 0 {
-		return
-	}
-
-	subject := "The " + kind + "s"
-	if len(names) == 1 {
-		subject = kind + " " + names[0]
-	} else if len(names) < len(evicted) {
-		subject = "The other " + output.Plural(len(names), kind)
-	}
-	slices.Sort(nodes)
-	p.Line(0, output.ListBetween(subject+" would go to ", slices.Compact(nodes), "."))
+// describeDestinations says where the Pods and Machines go that no cause names.
+func (r *Report) describeDestinations() []output.Entry {
+	return append(r.describeDestinationsOf("Pod", r.Elsewhere), r.describeDestinationsOf("Machine", r.Machines)...)
 }
 
-// printPlaceholder says where the placeholder fits, and compares its two sizes.
-func (r *Report) printPlaceholder(p *output.SummaryPrinter) {
+// describeDestinationsOf returns at most one entry.
+func (r *Report) describeDestinationsOf(kind string, evicted []Elsewhere) []output.Entry {
+	moved := slices.DeleteFunc(slices.Clone(evicted), func(e Elsewhere) bool {
+		return slices.ContainsFunc(r.Summary.Causes, func(c output.Cause) bool { return c.Kind == kind && slices.Contains(c.Names, e.Pod) })
+	})
+	if len(moved) == 0 {
+		return nil
+	}
+
+	entry := output.Entry{Severity: output.Harmless, Nodes: sets.List(sets.New(output.MapSlice(moved, func(e Elsewhere) string { return e.Node })...))}
+	subject := kind + " " + moved[0].Pod
+	if len(moved) > 1 {
+		subject = "The " + kind + "s"
+		if len(moved) < len(evicted) {
+			subject = "The other " + output.Plural(len(moved), kind)
+		}
+		entry.Objects = output.MapSlice(moved, func(e Elsewhere) string { return e.Pod + wouldGoTo + e.Node })
+	}
+	entry.Heading = output.ListBetween(subject+wouldGoTo, entry.Nodes, ".")
+	return []output.Entry{entry}
+}
+
+const wouldGoTo = " would go to "
+
+// describePlaceholder says where the placeholder fits, and compares its two sizes.
+func (r *Report) describePlaceholder() []output.Entry {
+	if r.Placeholder == nil {
+		return nil
+	}
+
+	sizes := output.Entry{
+		Severity: output.Harmless,
+		Heading:  disruption.PlaceholderDefinition,
+		Header:   []string{"SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"},
+		Rows:     []output.Row{comparisonRow(surge.DrainSized, &r.Compare.DrainSized), comparisonRow(surge.WholeNode, &r.Compare.WholeNode)},
+	}
 	subject := disruption.PlaceholderDefinition + " A " + string(r.mode) + " one"
 	switch {
-	case r.Placeholder.Denied != "" || r.overQuota:
-		p.Line(0, disruption.PlaceholderDefinition)
+	case r.Placeholder.Denied != "" || r.overQuota: // a note says why there is none
 	case len(r.Absorb) == 0:
-		p.Line(0, subject+" needs a new node.")
+		sizes.Heading = subject + " needs a new node."
 	default:
-		p.Line(0, output.ListBetween(subject+" fits on ", output.MapSlice(r.Absorb, func(h Host) string { return h.Node }), "."))
+		sizes.Heading = output.ListBetween(subject+" fits on ", output.MapSlice(r.Absorb, func(h Host) string { return h.Node }), ".")
 	}
 
-	header := []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}
-	rows := []output.Row{comparisonRow(surge.DrainSized, &r.Compare.DrainSized), comparisonRow(surge.WholeNode, &r.Compare.WholeNode)}
-	p.WriteString(output.Table(p.Width, header, rows))
-
+	entries := []output.Entry{sizes}
+	add := func(text string) { entries = append(entries, output.Entry{Severity: output.Harmless, Heading: text}) }
 	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
-		p.Line(0, "HEADROOM is based on current usage, which may change before the placeholder is created.")
+		add("HEADROOM is based on current usage, which may change before the placeholder is created.")
 	}
 	if len(r.modeClasses) > 0 {
-		p.Line(0, output.ListBetween("Every class of the node asks for a whole-node placeholder: ", r.modeClasses, "."))
+		add(output.ListBetween("Every class of the node asks for a whole-node placeholder: ", r.modeClasses, "."))
 	}
 	if len(r.Clamped) > 0 {
-		p.Line(0, "The Pods request more than such a node has, so this is not reserved: "+output.FormatQuantities(r.Clamped, "")+".")
+		add("The Pods request more than such a node has, so this is not reserved: " + output.FormatQuantities(r.Clamped, "") + ".")
 	}
 	if len(r.Residuals) > 0 {
-		p.Line(0, "A whole-node placeholder also fits on nodes that run Pods: "+describeResiduals(r.Residuals)+".")
+		add("A whole-node placeholder also fits on nodes that run Pods: " + describeResiduals(r.Residuals) + ".")
 	}
+	return entries
 }
 
 // describeResiduals lists the occupied nodes that fit a whole-node placeholder, by their reasons.
@@ -112,5 +131,5 @@ func comparisonRow(mode surge.Mode, size *Size) output.Row {
 	}
 
 	unplaced := strconv.Itoa(len(size.Unplaced))
-	return output.Row{Cells: []string{"  " + string(mode), requests, nodes, excluded, unplaced, output.FormatQuantities(size.Extra, "-"), headroom}}
+	return output.Row{Cells: []string{string(mode), requests, nodes, excluded, unplaced, output.FormatQuantities(size.Extra, "-"), headroom}}
 }

@@ -20,7 +20,7 @@ import (
 // such as a new version of a class. A compare.Change is a comparison: the results for one Pod, template or
 // release before and after that edit.
 
-// entry prints what the change does to one workload or release. It uses these embedded fields:
+// entry words what the change does to one workload or release. It uses these embedded fields:
 //
 //   - Changes has one comparison for each affected Pod or template.
 //   - Worst is the comparison that the heading describes.
@@ -40,17 +40,18 @@ func (e *entry) getsWorse() bool { return e.ByPolicy }
 // isHarmful reports whether the change does something worse than to leave running Pods outside their new class.
 func (e *entry) isHarmful() bool { return e.getsWorse() && e.Result != diagnose.ResultOutside }
 
-func (e *entry) text(width int) string {
-	c := e.Worst
+// describe words the effect on a workload for which something gets worse.
+func (e *entry) describe() output.Entry {
 	name := conclusion.Name(e.Object)
-	if c.Release != "" && !e.isRelease() {
-		name += " of HelmRelease " + c.Release
+	if release := e.Worst.Release; release != "" && !e.isRelease() {
+		name += " of HelmRelease " + release
 	}
-	text := output.Wrap(name+": "+e.effect(), width, 4)
-	for _, line := range e.details() {
-		text += output.Wrap("  "+sentence(line), width, 4)
-	}
-	return text + output.Fix(c.Fixes, "  ", width)
+	return output.Entry{Severity: e.severity(), Heading: name + ": " + e.effect(), Lines: output.MapSlice(e.details(), sentence), Fixes: e.Worst.Fixes}
+}
+
+// severity returns the severity of a workload for which something gets worse, which is at least a warning.
+func (e *entry) severity() output.Severity {
+	return min(conclusion.SeverityOf(e.Conclusion), output.Uncertain)
 }
 
 // effect says in a few words what the change does to the workload.

@@ -8,47 +8,117 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/regression"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
-// Text formats the report for a terminal: the headline, the nodes that the change opens, one entry for each cause
-// of harm, and one line for the unharmed workloads.
-func (r Report) Text(width int) string {
-	start := output.Wrap(r.Headline(), width, 2)
+// wording is all that the report says, in the parts that a terminal lays out differently.
+type wording struct {
+	rejections, openings []output.Entry
+	harms                []output.Entry // one for each cause
+	unharmedCount        []output.Entry // empty if the headline has that count
+	unharmed             []output.Entry
+	notes                []string
+	closing              []output.Entry
+}
+
+// wording words the report. ifDifferent is as for mergeFixes.
+func (r Report) wording(ifDifferent string) wording {
+	w := wording{notes: slices.Concat(r.Notes, r.Caveats)}
 	for _, why := range r.Rejected {
-		start += output.Wrap("  "+why, width, 4)
+		w.rejections = append(w.rejections, output.Entry{Severity: output.Blocking, Heading: why})
 	}
 	for _, opening := range r.Openings {
-		start += output.Wrap(sentence(opening.String()), width, 2)
+		w.openings = append(w.openings, output.Entry{Severity: output.Uncertain, Heading: sentence(opening.String())})
 	}
 
 	harmed, unharmed := r.entries()
-	sections := append([]string{start}, r.findingSections(diagnose.Problem, "Problem", width)...)
-	for _, same := range output.GroupBy(harmed, (*entry).groupKey) {
-		sections = append(sections, group(same).text(width))
-	}
-	sections = append(sections, r.findingSections(diagnose.Warning, "Warning", width)...)
-	if unharmed != nil {
-		text := describeUnharmed(unharmed)
-		if r.Verdict().Outcome != regression.Passes { // otherwise the headline says so
-			text = "Nothing gets worse for " + output.Plural(len(unharmed), "workload") + ". " + text
-		}
-		sections = append(sections, output.Wrap(text, width, 2))
+	w.harms = slices.Concat(
+		r.describeFindings(diagnose.Problem, "Problem", ifDifferent),
+		output.MapSlice(output.GroupBy(harmed, (*entry).groupKey), func(same []*entry) output.Entry { return group(same).describe(ifDifferent) }),
+		r.describeFindings(diagnose.Warning, "Warning", ifDifferent),
+	)
+	w.unharmed = describeUnharmed(unharmed)
+	if len(unharmed) > 0 && r.Verdict().Outcome != regression.Passes {
+		w.unharmedCount = []output.Entry{{Severity: output.Harmless, Heading: "Nothing gets worse for " + output.Plural(len(unharmed), "workload") + "."}}
 	}
 
-	end := output.Notes(slices.Concat(r.Notes, r.Caveats), width)
 	for _, f := range r.NoteFixes {
-		end += output.Fix([]fix.Fix{f}, "", width)
+		w.closing = append(w.closing, output.Entry{Severity: output.Harmless, Fixes: []fix.Fix{f}})
 	}
 	if r.Namespace != "" {
-		end += output.Wrap("Only namespace "+r.Namespace+" is reported.", width, 2)
+		w.closing = append(w.closing, output.Entry{Severity: output.Harmless, Heading: "Only namespace " + r.Namespace + " is reported."})
+	}
+	return w
+}
+
+// Answer returns the wording of the report for the web UI.
+func (r Report) Answer() output.Answer {
+	w := r.wording(fixesAlike)
+	return output.Answer{
+		Headline: r.headline(),
+		Entries:  slices.Concat(w.rejections, w.openings, w.harms, w.unharmedCount, w.unharmed),
+		Notes:    output.NewNotes(w.notes),
+		Closing:  w.closing,
+	}
+}
+
+// Text formats the report for a terminal: the headline, the nodes that the change opens, one entry for each cause
+// of harm, and one line for the unharmed workloads.
+func (r Report) Text(width int) string {
+	w := r.wording(seeYAML)
+	start := output.Wrap(r.headline().Text, width, 2)
+	for _, e := range w.rejections {
+		start += output.Wrap("  "+e.Heading, width, 4)
+	}
+	for _, e := range w.openings {
+		start += output.Wrap(e.Heading, width, 2)
+	}
+
+	sections := []string{start}
+	for _, e := range w.harms {
+		text := output.Wrap(e.Heading, width, 4)
+		for _, line := range e.Lines {
+			text += output.Wrap("  "+line, width, 4)
+		}
+		sections = append(sections, text+e.FixText(width))
+	}
+	if len(w.unharmed) > 0 {
+		sections = append(sections, output.Wrap(w.unharmedParagraph(), width, 2))
+	}
+
+	end := output.Notes(w.notes, width)
+	for _, e := range w.closing {
+		if e.Heading != "" {
+			end += output.Wrap(e.Heading, width, 2)
+		}
+		end += output.Fix(e.Fixes, "", width)
 	}
 	if end != "" {
 		sections = append(sections, end)
 	}
 	return strings.Join(sections, "\n")
+}
+
+// unharmedParagraph joins the most common effects on the unharmed workloads, and every effect that has a new note.
+func (w *wording) unharmedParagraph() string {
+	sentences := output.MapSlice(w.unharmedCount, func(e output.Entry) string { return e.Heading })
+	isTruncated := false
+	for i, e := range w.unharmed {
+		newNotes := slices.DeleteFunc(slices.Clone(e.Lines), func(note string) bool { return slices.Contains(sentences, note) })
+		if i >= maxNamed && len(newNotes) == 0 {
+			isTruncated = true
+			continue
+		}
+		sentences = append(append(sentences, e.Heading), newNotes...)
+	}
+
+	if isTruncated {
+		sentences = append(sentences, "For the rest, use -o yaml.")
+	}
+	return strings.Join(sentences, " ")
 }
 
 // entries returns the affected workloads, the worst first.
@@ -63,47 +133,45 @@ func (r Report) entries() (harmed, unharmed []*entry) {
 	return harmed, unharmed
 }
 
-// Headline gives the Verdict in one sentence.
-func (r Report) Headline() string {
+// headline gives the Verdict in one sentence.
+func (r Report) headline() output.Label {
 	verdict := r.Verdict()
 	summary := cmp.Or(verdict.Summary, "it affects no existing workload")
 	if verdict.Outcome == regression.Passes && len(r.Conclusions) > 0 {
 		summary = "it affects " + output.Plural(len(r.Conclusions), "workload") + ", and nothing gets worse"
 	}
-	return string(verdict.Outcome) + ": " + summary + "."
-}
 
-// FindingGroup stands for the Findings that have the same cause.
-type FindingGroup struct {
-	regression.Finding        // the first, with fixes that cover all
-	Others             string // names the other objects, if any
-}
-
-// FindingGroups returns one entry for each cause of the Findings.
-func (r Report) FindingGroups() []FindingGroup { return r.findingGroups(fixesAlike) }
-
-func (r Report) findingGroups(ifDifferent string) (groups []FindingGroup) {
-	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
-		others := output.MapSlice(same[1:], func(f regression.Finding) string { return conclusion.Name(f.Object) })
-		g := FindingGroup{same[0], strings.TrimPrefix(output.ListLine(conclusion.SameHolds, others, maxNamed), conclusion.SameHolds)}
-		g.Fixes = mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent)
-		groups = append(groups, g)
+	headline := output.Label{Severity: output.Uncertain, Text: string(verdict.Outcome) + ": " + summary + "."}
+	switch {
+	case verdict.Failed():
+		headline.Severity = output.Blocking
+	case verdict.Outcome == regression.Passes:
+		headline.Severity = output.Safe
 	}
-	return groups
+	return headline
 }
 
-// findingSections returns one section for each of the FindingGroups that have a severity.
-func (r Report) findingSections(severity diagnose.Severity, label string, width int) (sections []string) {
-	for _, g := range r.findingGroups(seeYAML) {
-		if g.Severity != severity {
+// describeFindings returns one entry for each cause of the Findings that have a severity.
+func (r Report) describeFindings(severity diagnose.Severity, label, ifDifferent string) (entries []output.Entry) {
+	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
+		first := same[0]
+		if first.Severity != severity {
 			continue
 		}
 
-		text := output.Wrap(label+" after the change: "+g.Problem+" ("+g.Reason+")", width, 4)
-		if g.Others != "" {
-			text += output.Wrap(conclusion.SameHolds+g.Others+".", width, 4)
+		described := output.Entry{
+			Severity: conclusion.SeverityOf(scan.Conclusion{Severity: severity}),
+			Heading:  label + " after the change: " + first.Problem + " (" + first.Reason + ")",
+			Fixes:    mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent),
 		}
-		sections = append(sections, text+output.Fix(g.Fixes, "  ", width))
+		names := output.MapSlice(same, func(f regression.Finding) string { return conclusion.Name(f.Object) })
+		if others := names[1:]; len(others) > 0 {
+			described.Lines = []string{strings.TrimSpace(output.ListLine(conclusion.SameHolds, others, maxNamed)) + "."}
+		}
+		if len(names) > 1+maxNamed {
+			described.Objects = names
+		}
+		entries = append(entries, described)
 	}
-	return sections
+	return entries
 }

@@ -5,72 +5,120 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
+
+// Answer returns the wording of the plan for the web UI.
+func (r *Report) Answer() output.Answer { return r.Summary.Answer(r.describePlan()...) }
 
 // Text formats the answer, its causes and the steps of the plan, wrapped to width.
 func (r *Report) Text(width int) string {
 	p := &output.SummaryPrinter{Width: width}
 	p.Line(0, r.Summary.Headline)
-	if len(r.Done) > 0 {
+	if len(r.Done) > 0 { // only --resume sets it
 		p.Line(0, output.ListBetween("Already done: ", r.Done, "."))
 	}
 	if len(r.Summary.Causes) > 0 {
 		p.Line(0, "")
 		p.Causes(r.Summary.Causes)
 	}
-	if slices.ContainsFunc(r.Steps, func(s Step) bool { return len(s.Placeholders) > 0 }) {
-		p.Line(0, "")
-		p.Line(0, disruption.PlaceholderDefinition)
-	}
 
-	for i := range r.Steps {
+	for _, entry := range r.describePlan() {
 		p.Line(0, "")
-		r.Steps[i].print(p, i+1)
+		p.Line(0, entry.Heading)
+		for _, line := range entry.Lines {
+			p.Line(len("1. "), line)
+		}
 	}
-
-	p.Line(0, "")
-	p.Line(0, "Total: "+r.Cost.String()+".")
 	p.Notes(r.Summary.Notes)
 	return p.String()
 }
 
-// print writes the actions of one step, and the destination of each Pod and Machine that has one.
-func (s *Step) print(p *output.SummaryPrinter, number int) {
-	p.Line(0, output.ListBetween(fmt.Sprintf("%d. ", number), s.Nodes, ": "+s.summary()))
+// describePlan words the steps and their cost.
+func (r *Report) describePlan() (entries []output.Entry) {
+	if slices.ContainsFunc(r.Steps, func(s Step) bool { return len(s.Placeholders) > 0 }) {
+		entries = append(entries, output.Entry{Severity: output.Harmless, Heading: disruption.PlaceholderDefinition})
+	}
+	for i := range r.Steps {
+		entries = append(entries, r.Steps[i].describe(i+1))
+	}
+	return append(entries, output.Entry{Severity: output.Harmless, Heading: "Total: " + r.Cost.String() + "."})
+}
+
+// describe words the actions of one step, and the destination of each Pod and Machine that has one.
+func (s *Step) describe(number int) output.Entry {
+	entry := output.Entry{Severity: output.Harmless, Heading: output.ListBetween(fmt.Sprintf("%d. ", number), s.Nodes, ": "+s.summary())}
+	add := func(severity output.Severity, line string) {
+		entry.Severity = min(entry.Severity, severity)
+		entry.Lines = append(entry.Lines, line)
+	}
+
 	if len(s.Cordon) > 0 {
-		p.Line(3, output.ListBetween("cordon ", s.Cordon, " until maintenance is done"))
+		add(output.Harmless, output.ListBetween("cordon ", s.Cordon, " until maintenance is done"))
 	}
 	for _, placeholder := range s.Placeholders {
 		if placeholder.Denied == "" {
-			p.Line(3, placeholder.describe("reserve "+output.FormatQuantities(placeholder.Requests, "one Pod slot")+" with placeholder "+placeholder.Name))
+			add(output.Harmless, placeholder.describe("reserve "+output.FormatQuantities(placeholder.Requests, "one Pod slot")+" with placeholder "+placeholder.Name))
 		}
 	}
 
-	moves := slices.DeleteFunc(slices.Concat(s.Pods, s.Machines), func(m Move) bool { return m.Node == "" || m.Unmanaged })
-	for _, move := range moves[:min(output.MaxListed, len(moves))] {
-		p.Line(3, move.Name+" "+move.destination())
+	evicted := slices.Concat(s.Pods, s.Machines)
+	moves := slices.DeleteFunc(slices.Clone(evicted), func(m Move) bool { return m.Node == "" || m.Unmanaged })
+	listed := moves[:min(output.MaxListed, len(moves))]
+	for _, move := range listed {
+		add(output.Harmless, move.line())
 	}
-	if more := len(moves) - output.MaxListed; more > 0 {
-		p.Line(3, fmt.Sprintf("and %d more", more))
+	if more := len(moves) - len(listed); more > 0 {
+		add(output.Harmless, fmt.Sprintf("and %d more", more))
 	}
-	if blocked := len(s.Pods) + len(s.Machines) - len(moves); blocked > 0 {
-		p.Line(3, fmt.Sprintf("%d cannot move", blocked))
+	if blocked := len(evicted) - len(moves); blocked > 0 {
+		add(output.Blocking, fmt.Sprintf("%d cannot move", blocked))
+	}
+	entry.Nodes = sets.List(sets.New(output.MapSlice(listed, func(m Move) string { return m.Node })...))
+	if mayOmitNames := len(listed) < len(evicted) || len(s.Unreplaced) > 1 || len(s.emptyDirPods()) > 1; mayOmitNames {
+		entry.Objects = s.listEvictions()
 	}
 
 	if len(s.Unreplaced) > 0 {
-		p.Line(3, output.ListBetween("evicted and not replaced: ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
+		add(output.Harmless, output.ListBetween(notReplaced+": ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
 	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
-		p.Line(3, output.ListBetween("emptyDir data is deleted: ", pods, ""))
+		add(output.Uncertain, output.ListBetween(losesData+": ", pods, ""))
 	}
 	for _, budget := range s.Budgets {
 		if !budget.Stops {
-			p.Line(3, fmt.Sprintf("step %d takes %d rounds of evictions for PodDisruptionBudget %s", number, budget.Rounds, budget.Budget))
+			add(output.Harmless, fmt.Sprintf("step %d takes %d rounds of evictions for PodDisruptionBudget %s", number, budget.Rounds, budget.Budget))
 		}
 	}
+	return entry
 }
+
+// listEvictions returns a line for each Pod and Machine that the step evicts.
+func (s *Step) listEvictions() (lines []string) {
+	add := func(line string, hasEmptyDir bool) {
+		if hasEmptyDir {
+			line += "; " + losesData
+		}
+		lines = append(lines, line)
+	}
+	for _, move := range slices.Concat(s.Pods, s.Machines) {
+		add(move.line(), move.EmptyDir)
+	}
+	for _, pod := range s.Unreplaced {
+		add(pod.Pod+" is "+notReplaced, pod.EmptyDir)
+	}
+	return lines
+}
+
+const (
+	notReplaced = "evicted and not replaced"
+	losesData   = "emptyDir data is deleted"
+)
+
+func (p *Move) line() string { return p.Name + " " + p.destination() }
 
 // emptyDirPods returns the names of the evicted Pods that have an emptyDir volume.
 func (s *Step) emptyDirPods() (names []string) {

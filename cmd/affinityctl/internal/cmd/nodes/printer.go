@@ -73,3 +73,19 @@ func formatResources(all corev1.ResourceList) string {
 	}
 	return strings.Join(parts, ",")
 }
+
+// States returns the columns READY and SCHEDULABLE as labels. A schedulable node needs none for the latter.
+func (n Node) States() []output.Label {
+	ready := output.Label{Severity: output.Blocking, Text: "unknown"}
+	switch corev1.ConditionStatus(n.Ready) {
+	case corev1.ConditionTrue:
+		ready = output.Label{Severity: output.Harmless, Text: "ready"}
+	case corev1.ConditionFalse:
+		ready.Text = "not ready"
+	}
+
+	if n.Schedulable {
+		return []output.Label{ready}
+	}
+	return []output.Label{ready, {Severity: output.Uncertain, Text: "cordoned"}}
+}

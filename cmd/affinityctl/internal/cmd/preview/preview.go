@@ -166,7 +166,7 @@ func (o *Options) rank(ctx context.Context, src *source.Source, s *previewState,
 	}
 
 	if o.Replicas != nil {
-		return nil, nil, errors.New("--replicas requires -f or a workload: it does not apply to existing Pods or Machines")
+		return nil, nil, errors.New("--replicas applies only to manifests and workloads, and not to existing Pods or Machines")
 	}
 	wanted, err := s.existing.requests(ctx, s)
 	if err != nil {

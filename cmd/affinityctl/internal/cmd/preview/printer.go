@@ -15,6 +15,48 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
+// wording has the results of a preview, in the order of the report.
+type wording struct {
+	conclusions []output.Entry // about existing workloads
+	detailed    []*Item        // the Pods that get an entry of their own
+	causes      []output.Cause // why the other Pods do not fit
+	fitting     []output.Entry
+}
+
+// wording groups the Pods by their result. A single Pod, and with explain every Pod, is detailed instead.
+func (r *Report) wording(explain bool) wording {
+	w := wording{conclusions: r.describeConclusions()}
+	for _, group := range r.groups() {
+		if !explain || len(group[0].Matrix) == 0 {
+			group = r.withoutExplained(group)
+		}
+		if len(group) == 0 {
+			continue
+		}
+
+		first := group[0]
+		switch {
+		case explain && len(first.Matrix) > 0, len(r.Items) == 1 && first.Rejected == "" && !first.Running:
+			w.detailed = append(w.detailed, group...)
+		case first.Verdict == placement.Fits:
+			w.fitting = append(w.fitting, describeFitting(group))
+		default:
+			w.causes = append(w.causes, first.limitObstacles(commonCause(group)))
+		}
+	}
+	return w
+}
+
+// Answer returns the wording of the report for the web UI, which shows the Matrix of all Pods as one table.
+func (r *Report) Answer() output.Answer {
+	w := r.wording(false)
+	return output.Answer{
+		Headline: output.Label{Severity: r.severity(), Text: r.Headline()},
+		Entries:  slices.Concat(w.conclusions, output.MapSlice(w.detailed, (*Item).describe), output.MapSlice(w.causes, output.Cause.Entry), w.fitting),
+		Notes:    r.Remarks,
+	}
+}
+
 // Text formats the answer, and then the Pods by their result. A single Pod, and every Pod with --explain, also gets
 // its candidate nodes and their scores.
 func (r *Report) Text(width int) string {
@@ -30,32 +72,14 @@ func (r *Report) Text(width int) string {
 		p.Line(0, "")
 	}
 
-	r.printConclusions(p)
-
-	var causes []output.Cause
-	var fitting [][]*Item
-	for _, group := range r.Groups() {
-		if group = r.withoutExplained(group); len(group) == 0 {
-			continue
-		}
-
-		first := group[0]
-		isDetailed := len(first.Matrix) > 0 || len(r.Items) == 1 && first.Rejected == "" && !first.Running
-		switch {
-		case isDetailed:
-			for _, item := range group {
-				item.print(p)
-			}
-		case first.Verdict == placement.Fits:
-			fitting = append(fitting, group)
-		default:
-			causes = append(causes, first.limitObstacles(Cause(group)))
-		}
+	w := r.wording(true) // only --explain gives the items a Matrix
+	p.Entries(w.conclusions...)
+	for _, item := range w.detailed {
+		p.Entries(item.describe())
+		p.WriteString(item.explainTable(width))
 	}
-	p.Causes(causes)
-	for _, group := range fitting {
-		printFitting(p, group)
-	}
+	p.Causes(w.causes)
+	p.Entries(w.fitting...)
 
 	if !notesComeFirst {
 		p.Notes(r.Remarks)
@@ -63,15 +87,14 @@ func (r *Report) Text(width int) string {
 	return p.String()
 }
 
-// printConclusions explains the conclusions about existing workloads. The headline already names a single one.
-func (r *Report) printConclusions(p *output.SummaryPrinter) {
+// describeConclusions explains the conclusions about existing workloads. The headline already names a single one.
+func (r *Report) describeConclusions() []output.Entry {
 	if len(r.Records) == 1 {
 		c := r.Records[0].Conclusion
-		if c.Problem != "" {
-			p.Line(0, c.Problem)
+		if c.Problem == "" && len(c.Fixes) == 0 {
+			return nil
 		}
-		p.Explain(&output.Cause{Fixes: c.Fixes})
-		return
+		return []output.Entry{{Severity: conclusion.SeverityOf(c), Heading: c.Problem, Fixes: c.Fixes}}
 	}
 
 	var points []conclusion.Point
@@ -80,39 +103,41 @@ func (r *Report) printConclusions(p *output.SummaryPrinter) {
 			points = append(points, conclusion.PointOf(record, record.Conclusion))
 		}
 	}
-	p.WriteString(strings.Join(conclusion.Entries(conclusion.GroupByCause(points), p.Width), ""))
+	return conclusion.DescribeAll(conclusion.GroupByCause(points))
 }
 
-// withoutExplained drops the Pods whose failure the conclusion about their workload explains, unless --explain is set.
+// withoutExplained drops the Pods whose failure the conclusion about their workload explains.
 func (r *Report) withoutExplained(group []*Item) []*Item {
 	return slices.DeleteFunc(group, func(i *Item) bool {
 		explains := func(record *scan.WorkloadRecord) bool {
 			result := record.Conclusion.Result
 			return record.Object == i.workload && (result == diagnose.ResultDenied || result == diagnose.ResultPending)
 		}
-		return i.severity() == output.Blocking && len(i.Matrix) == 0 && slices.ContainsFunc(r.Records, explains)
+		return i.severity() == output.Blocking && slices.ContainsFunc(r.Records, explains)
 	})
 }
 
-// printFitting says where the Pods of one workload would run.
-func printFitting(p *output.SummaryPrinter, group []*Item) {
+// describeFitting says where the Pods of one workload would run.
+func describeFitting(group []*Item) output.Entry {
 	first := group[0]
-	cause := Cause(group)
+	cause := commonCause(group)
 	const maxNames = 2
 	subject := first.Object.Kind + " " + output.Some(cause.Names, maxNames)
 	if workload := first.workloadTitle(); workload != "" && len(group) > 1 {
 		subject = output.Plural(len(group), first.Object.Kind) + " of " + workload
 	}
 
-	switch nodes := Destinations(group); {
+	entry := cause.Entry()
+	entry.Nodes = destinations(group)
+	switch {
 	case first.Running:
-		p.Line(0, output.ListBetween(subject+" would keep running on ", nodes, "."))
-	case len(nodes) == 0: // another scheduler chooses the node
-		p.Line(0, subject+" would fit.")
+		entry.Heading = output.ListBetween(subject+" would keep running on ", entry.Nodes, ".")
+	case len(entry.Nodes) == 0: // another scheduler chooses the node
+		entry.Heading = subject + " would fit."
 	default:
-		p.Line(0, output.ListBetween(subject+" would go to ", nodes, "."))
+		entry.Heading = output.ListBetween(subject+" would go to ", entry.Nodes, ".")
 	}
-	p.Explain(&cause)
+	return entry
 }
 
 // limitObstacles applies --reasons.
@@ -124,8 +149,8 @@ func (i *Item) limitObstacles(cause output.Cause) output.Cause {
 	return cause
 }
 
-// print writes the verdict on one Pod, why nodes reject it, and its candidates.
-func (i *Item) print(p *output.SummaryPrinter) {
+// describe words the verdict on one Pod, why nodes reject it, and its candidates.
+func (i *Item) describe() output.Entry {
 	cause := i.cause()
 	if len(i.Candidates) > 0 {
 		cause.Obstacles = output.MapSlice(i.Reasons, func(reason string) output.Obstacle { return output.Obstacle{Text: reason} })
@@ -133,11 +158,11 @@ func (i *Item) print(p *output.SummaryPrinter) {
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
 		cause.Details = append(cause.Details, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
-	cause = i.limitObstacles(cause)
 
-	p.Line(0, i.Object.Kind+" "+i.name()+": "+i.describeVerdict())
-	p.Explain(&cause)
-	p.WriteString(i.candidateTable(p.Width) + i.explainTable(p.Width))
+	entry := i.limitObstacles(cause).Entry()
+	entry.Heading = i.Object.Kind + " " + i.name() + ": " + i.describeVerdict()
+	entry.Header, entry.Rows = i.candidateTable()
+	return entry
 }
 
 func (i *Item) describeVerdict() string {
@@ -149,13 +174,19 @@ func (i *Item) describeVerdict() string {
 	if i.Winner != "" {
 		text += fmt.Sprintf(", %s would choose %s", i.Profile, i.Winner)
 	}
-	if len(i.Tie) > 1 {
-		text += fmt.Sprintf(" (%d nodes tied)", len(i.Tie))
-	}
+	text += i.DescribeTie()
 	if i.Shortfall != "" {
 		text += ", " + i.Shortfall + " short"
 	}
 	return text
+}
+
+// DescribeTie returns what follows the Winner if other nodes have the same score, and otherwise "".
+func (i *Item) DescribeTie() string {
+	if len(i.Tie) <= 1 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d nodes tied)", len(i.Tie))
 }
 
 // verdictText returns the verdict as shown in a headline.
@@ -168,15 +199,15 @@ func verdictText(v placement.Verdict) string {
 
 // candidateTable lists the best candidates. If the Pod has binary affinity preferences, it also
 // shows the tier of each node, which is how well the node satisfies them.
-func (i *Item) candidateTable(width int) string {
+func (i *Item) candidateTable() (header []string, rows []output.Row) {
 	if len(i.Candidates) == 0 {
-		return ""
+		return nil, nil
 	}
 
 	// All candidates have the same optional columns.
 	tiers := i.Candidates[0].Affinity.InstanceCount != nil
 	odds := i.Candidates[0].Odds > 0
-	header := []string{"  NODE"}
+	header = []string{"NODE"}
 	if tiers {
 		header = append(header, "TIER", "NEIGHBOURS")
 	}
@@ -185,9 +216,8 @@ func (i *Item) candidateTable(width int) string {
 	}
 	header = append(header, "SCORE", "TERMS")
 
-	var rows []output.Row
 	for _, c := range i.Candidates[:min(output.MaxListed, len(i.Candidates))] {
-		cells := []string{"  " + c.Node}
+		cells := []string{c.Node}
 		if tiers {
 			cells = append(cells, fmt.Sprintf("%+d", c.Tier), strconv.Itoa(*c.Affinity.InstanceCount))
 		}
@@ -199,7 +229,7 @@ func (i *Item) candidateTable(width int) string {
 	if more := len(i.Candidates) - len(rows); more > 0 {
 		rows[len(rows)-1].Note = fmt.Sprintf("and %d more", more)
 	}
-	return output.Table(width, header, rows)
+	return header, rows
 }
 
 func (c *Candidate) formatTerms() string {

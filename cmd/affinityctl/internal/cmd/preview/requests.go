@@ -47,7 +47,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 	// no single replica count for --replicas to override.
 	isNamed := o.Object != nil
 	if o.Replicas != nil && isNamed && (len(documents) > 1 || documents[0].Object.GroupKind == state.Pod) {
-		return nil, fmt.Errorf("--replicas requires -f or a workload: %s is neither", o.Object)
+		return nil, fmt.Errorf("--replicas applies only to manifests and workloads: %s is neither", o.Object)
 	}
 	s.documents = documents
 	s.workloadOf = map[*placement.Request]inventory.Object{}

@@ -42,6 +42,24 @@ func (r *Report) Headline() string {
 	return answer + "; " + phrase + "."
 }
 
+// severity returns the severity of the Headline.
+func (r *Report) severity() output.Severity {
+	worst := conclusion.SeverityOf(conclusion.Of(r.Records)...)
+	for i := range r.Items {
+		if severity := r.Items[i].severity(); severity != output.Harmless {
+			worst = min(worst, severity)
+		}
+	}
+
+	switch {
+	case r.Incomplete:
+		return min(worst, output.Uncertain)
+	case len(r.Items) == 0:
+		return min(worst, output.Harmless)
+	}
+	return worst
+}
+
 // answer returns the start of the Headline, without a full stop.
 func (r *Report) answer() string {
 	allFit := r.Worst() == placement.Fits
@@ -135,9 +153,9 @@ func (i *Item) workloadTitle() string {
 	return output.Title(i.workload.Kind, i.workload.Namespace, i.workload.Name)
 }
 
-// Groups returns the Pods and Machines that have the same result, those that do not fit first. Those that fit are
+// groups returns the Pods and Machines that have the same result, those that do not fit first. Those that fit are
 // grouped by workload. The items that only repeat the conclusion about a workload are left out.
-func (r *Report) Groups() [][]*Item {
+func (r *Report) groups() [][]*Item {
 	var items []*Item
 	for i := range r.Items {
 		if !r.Items[i].IsWorkload {
@@ -156,8 +174,8 @@ func (r *Report) Groups() [][]*Item {
 	return groups
 }
 
-// Cause returns what the items of one of the Groups have in common.
-func Cause(group []*Item) output.Cause {
+// commonCause returns what the items of one of the groups have in common.
+func commonCause(group []*Item) output.Cause {
 	cause := output.MergeCauses(output.MapSlice(group, (*Item).cause))[0]
 	shortfall := group[0].Shortfall
 	if shortfall != "" && !slices.ContainsFunc(group, func(i *Item) bool { return i.Shortfall != shortfall }) {
@@ -228,8 +246,8 @@ func (i *Item) name() string {
 	return strings.TrimPrefix(i.Object.Namespace+"/"+i.Object.Name, "/")
 }
 
-// Destinations returns the distinct nodes that the scheduler would choose for the items, in their order.
-func Destinations(items []*Item) (nodes []string) {
+// destinations returns the distinct nodes that the scheduler would choose for the items, in their order.
+func destinations(items []*Item) (nodes []string) {
 	for _, same := range output.GroupBy(items, func(i *Item) string { return i.Winner }) {
 		if node := same[0].Winner; node != "" {
 			nodes = append(nodes, node)

@@ -34,9 +34,8 @@ type Entry struct {
 	alsoOf inventory.Object
 }
 
-// Entries returns what needs attention, the most urgent first. It leaves out the objects whose worst finding is omitted,
-// unless that function is nil.
-func (r *Report) Entries(omitted func(Finding) bool) []Entry {
+// Entries returns what needs attention, the most urgent first.
+func (r *Report) Entries() []Entry {
 	records := map[inventory.Object]*scan.WorkloadRecord{}
 	for _, record := range r.Records {
 		records[record.Object] = record
@@ -48,7 +47,7 @@ func (r *Report) Entries(omitted func(Finding) bool) []Entry {
 		for _, findings := range c.findingsByWorkload() {
 			e := newEntry(c, findings, records[findings[0].Workload])
 			needsNoAction := e.Result == Note && !e.IsConclusion && !e.IsStopped && len(e.Fixes) == 0
-			if !needsNoAction && (omitted == nil || !omitted(e.Finding)) {
+			if !needsNoAction {
 				single = append(single, e)
 			}
 		}

@@ -193,8 +193,8 @@ func TestUI_ShowsPreferredDefault(t *testing.T) {
 	for path, want := range map[string]string{
 		"/applications": "general</a> (preferred)",
 		"/applications/shop/-?workload=StatefulSet/db": "1 Pod, 1 outside the class",
-		"/classes":         "Preferred as a default by 2 Pods",
-		"/classes/general": "Preferred as a default by 2 Pods",
+		"/classes":         "Preferred: as a default by 2 Pods",
+		"/classes/general": "Preferred: as a default by 2 Pods",
 	} {
 		if page := fetchView(t, at, path); !strings.Contains(page, want) {
 			t.Errorf("%s lacks %q: %s", path, want, page)

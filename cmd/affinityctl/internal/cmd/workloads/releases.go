@@ -45,27 +45,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		namespace = metav1.NamespaceDefault
 	}
 
-	shared, err := src.ScanIncluding(ctx, namespace)
+	all, trace, err := scanReport(ctx, src, namespace)
 	if err != nil {
 		return nil, err
 	}
-	loaded, scanned := shared.Inventory, shared.Scan
-	helmReleases := loaded.Releases()
-	if coversMore := loaded.Selected() != namespace; coversMore {
-		scanned = scanOfNamespace(scanned, namespace)
-		helmReleases = loaded.State().Releases().Releases([]string{namespace})
-	}
-
-	all := newReport(loaded.Scanner, helmReleases, scanned)
-	all.Namespace = namespace
-	all.incomplete = isIncomplete(scanned, loaded.PodsUnread())
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
 
-	trace := func(s *scan.ObjectResult) *describe.OwnerChain {
-		return describe.NewOwnerChain(loaded.Lineage(ctx, loaded.Evaluator, s))
-	}
 	if namesWorkload(o.Name) {
 		return all.workloadDetail(workload, trace)
 	}
@@ -78,7 +65,56 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if !ok {
 		return nil, source.NotFound("HelmRelease "+name, "HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
 	}
+
+	// The scan of a snapshot has followed the release into its target namespace.
+	if target := found.Releases[0].target; target != "" && target != namespace && len(src.Files) == 0 {
+		return found.withTarget(ctx, src, target), nil
+	}
 	return found, nil
+}
+
+// scanReport returns the whole report on a namespace, and a function that returns the owners of its Pods and templates.
+func scanReport(ctx context.Context, src *source.Source, namespace string) (*Report, func(*scan.ObjectResult) *describe.OwnerChain, error) {
+	shared, err := src.ScanIncluding(ctx, namespace)
+	if err != nil {
+		return nil, nil, err
+	}
+	loaded, scanned := shared.Inventory, shared.Scan
+	helmReleases := loaded.Releases()
+	if coversMore := loaded.Selected() != namespace; coversMore {
+		scanned = scanOfNamespace(scanned, namespace)
+		helmReleases = loaded.State().Releases().Releases([]string{namespace})
+	}
+
+	all := newReport(loaded.Scanner, helmReleases, scanned)
+	all.Namespace = namespace
+	all.incomplete = isIncomplete(scanned, loaded.PodsUnread())
+	trace := func(s *scan.ObjectResult) *describe.OwnerChain {
+		return describe.NewOwnerChain(loaded.Lineage(ctx, loaded.Evaluator, s))
+	}
+	return all, trace, nil
+}
+
+// withTarget returns the report on one release with its workloads in the target namespace. If it finds none there, it
+// returns r, whose notes say that the namespace was not read.
+func (r *Report) withTarget(ctx context.Context, src *source.Source, target string) *Report {
+	own := &r.Releases[0]
+	all, trace, err := scanReport(ctx, src, target)
+	if err != nil {
+		r.Notes = append(slices.Clone(r.Notes), err.Error())
+		return r
+	}
+	found, ok := all.detail(own.Namespace, own.Name, trace)
+	if !ok || found.Releases[0].Namespace != own.Namespace {
+		return r
+	}
+
+	// Only the scan of its own namespace has described the HelmRelease itself.
+	merged := &found.Releases[0]
+	merged.Application, merged.Class, merged.Source, merged.Underived = own.Application, own.Class, own.Source, own.Underived
+	merged.Problems = slices.Concat(own.Problems, merged.Problems)
+	found.Namespace = r.Namespace
+	return found
 }
 
 // scanOfNamespace returns the part of a scan that newReport needs for one namespace.

@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
 // sharedCauses has the causes that several workloads or releases have. They are printed once, above the table.
@@ -16,8 +17,8 @@ type sharedCauses struct {
 	keys                    map[conclusion.CauseKey]bool
 }
 
-func (r *Report) sharedCauses() sharedCauses {
-	var ofWorkloads, ofReleases []conclusion.Point
+// points returns what the report says about its workloads, and about its releases.
+func (r *Report) points() (ofWorkloads, ofReleases []conclusion.Point) {
 	for i := range r.Workloads {
 		w := &r.Workloads[i]
 		for _, c := range w.Points {
@@ -25,14 +26,24 @@ func (r *Report) sharedCauses() sharedCauses {
 		}
 	}
 	for i := range r.Releases {
-		if one := &r.Releases[i]; !r.byWorkload {
-			ofReleases = append(ofReleases, output.MapSlice(one.ownFindings(), ObjectFinding.point)...)
-			if one.Underived != "" {
-				ofReleases = append(ofReleases, one.underivedPoint())
-			}
+		if !r.byWorkload {
+			ofReleases = append(ofReleases, r.Releases[i].points()...)
 		}
 	}
+	return ofWorkloads, ofReleases
+}
 
+// points returns what the report says about the release itself.
+func (r *Release) points() []conclusion.Point {
+	points := output.MapSlice(r.ownFindings(), objectFinding.point)
+	if r.Underived != "" {
+		points = append(points, r.underivedPoint())
+	}
+	return points
+}
+
+func (r *Report) sharedCauses() sharedCauses {
+	ofWorkloads, ofReleases := r.points()
 	keys := map[conclusion.CauseKey]bool{}
 	keepShared := func(points []conclusion.Point) []conclusion.Group {
 		groups := slices.DeleteFunc(conclusion.GroupByCause(points), func(g conclusion.Group) bool { return len(g) == 1 })
@@ -51,12 +62,15 @@ func (s sharedCauses) text(width int) string {
 	return "\n" + strings.Join(conclusion.Entries(s.ofWorkloads, width), "") + conclusion.Statements(s.ofReleases, width) + "\n"
 }
 
-func (f ObjectFinding) point() conclusion.Point {
+func (f objectFinding) point() conclusion.Point {
 	point := conclusion.Point{Object: f.Object}
+	point.Severity = f.Severity
 	point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", f.Reason, conclusion.Name(f.Object), f.Problem), Fixes: f.Fixes}
 	return point
 }
 
 func (r *Release) underivedPoint() conclusion.Point {
-	return conclusion.Underived(r.Namespace, r.Name, r.Class, r.Underived)
+	point := conclusion.Underived(r.Namespace, r.Name, r.Class, r.Underived)
+	point.Severity = diagnose.Warning
+	return point
 }

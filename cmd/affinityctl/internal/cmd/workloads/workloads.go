@@ -38,6 +38,8 @@ type Workload struct {
 	Missing int   `json:"missing"` // Pods that its controller wants and does not have
 	Pending int   `json:"pending"` // Pods without a node, including those with scheduling gates
 	Outside int   `json:"outside"` // Pods on a node outside their class
+	// PodsUnread is true if it may have Pods that could not be read, or not be traced to it.
+	PodsUnread bool `json:"-"`
 	// Unschedulable is the scheduler's message in the status of a Pending Pod.
 	Unschedulable string `json:"unschedulable,omitempty"`
 
@@ -78,6 +80,11 @@ type Finding struct {
 	advise.Advice
 }
 
+// IsClassUnknown reports whether the workload has no known class, and may have one that could not be read.
+func (w *Workload) IsClassUnknown() bool {
+	return len(w.Classes) == 0 && w.PreferredDefault == nil && w.Verdict == review.Unknown
+}
+
 // CountsAsPending applies describe.CountsAsPending to the workload.
 func (w *Workload) CountsAsPending() bool { return describe.CountsAsPending(w.record) }
 
@@ -97,6 +104,7 @@ func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 		Object:        record.Object,
 		Classes:       record.Classes,
 		Pods:          record.Observed.Pods,
+		PodsUnread:    podsUnread,
 		Missing:       record.Observed.Missing,
 		Unschedulable: record.Observed.Unschedulable,
 		Verdict:       describe.VerdictOf(record),

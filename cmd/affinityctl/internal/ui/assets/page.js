@@ -150,17 +150,3 @@ view.addEventListener("click", async ({target}) => {
   }
   setTimeout(() => { target.textContent = "Copy"; }, 2000);
 });
-
-// A request carries only the form that was submitted. Keep the text in the other forms of the page for the response.
-const textFields = [...document.querySelectorAll("main textarea, main input:not([type])")];
-const keyOf = field => `${location.pathname} ${field.name}`;
-document.addEventListener("submit", ({target}) => {
-  const drafts = textFields.filter(field => field.form !== target && field.value).map(field => [keyOf(field), field.value]);
-  sessionStorage.drafts = JSON.stringify(Object.fromEntries(drafts));
-});
-const drafts = JSON.parse(sessionStorage.drafts ?? "{}");
-delete sessionStorage.drafts;
-for (const field of textFields.filter(each => !each.value && drafts[keyOf(each)])) {
-  field.value = drafts[keyOf(field)];
-  isEdited = true; // a reload would lose it
-}

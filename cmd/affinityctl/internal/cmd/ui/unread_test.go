@@ -1,0 +1,76 @@
+package ui_test
+
+import (
+	"html"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/framework/harness/apiserver"
+)
+
+// deployedElsewhere has a HelmRelease in the namespace flux, whose Deployment runs one Pod in shop.
+const deployedElsewhere = `{apiVersion: v1, kind: Namespace, metadata: {name: flux}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}, status: {allocatable: {cpu: 8, pods: 110}, conditions: [{type: Ready, status: "True"}]}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: store, namespace: flux}, spec: {targetNamespace: shop, values: {affinityClass: dc1}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: shop, uid: d, labels: {helm.toolkit.fluxcd.io/name: store, helm.toolkit.fluxcd.io/namespace: flux}}
+spec: {replicas: 1, template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}
+status: {replicas: 1, updatedReplicas: 1}
+---
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: {name: web-1, namespace: shop, uid: r, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: d, controller: true}]}
+spec: {replicas: 1, template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}
+status: {replicas: 1}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: web-1-a, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web-1, uid: r, controller: true}]}
+spec: {nodeName: n1, nodeSelector: {zone: dc1}, containers: [{name: a}]}`
+
+var tagPattern = regexp.MustCompile(`<[^>]*>`)
+
+func wordsOf(page string) string {
+	return strings.Join(strings.Fields(html.UnescapeString(tagPattern.ReplaceAllString(page, " "))), " ")
+}
+
+func TestWorkloads_WhatWasNotReadIsUnknown(t *testing.T) {
+	for forbidden, want := range map[string]struct{ page, command string }{
+		"replicasets":  {"web Deployment unknown Unknown", "flux store - dc1 Allowed 0 Unknown"},
+		"helmreleases": {"(OwnerForbidden) Unknown unknown", "Helm release store unknown Unknown"},
+	} {
+		cluster := apiserver.New(t, deployedElsewhere)
+		cluster.Forbid(forbidden)
+		flags := []string{"--kubeconfig", cluster.Kubeconfig(t, ""), "--cache-dir", t.TempDir()}
+
+		at, _ := startUI(t, flags...)
+		if page := fetchView(t, at, "/applications"); !strings.Contains(wordsOf(page), want.page) || strings.Contains(page, `kept"`) {
+			t.Errorf("without %s: want %q and nothing green: %s", forbidden, want.page, page)
+		}
+		if _, printed, _ := clitest.Invoke(t, "", append([]string{"workloads", "-A"}, flags...)...); !strings.Contains(wordsOf(printed), want.command) {
+			t.Errorf("without %s: want %q:\n%s", forbidden, want.command, printed)
+		}
+	}
+}
+
+func TestWorkloads_ReleaseShowsItsTargetNamespace(t *testing.T) {
+	cluster := apiserver.New(t, deployedElsewhere)
+	at, _ := startUI(t, "--kubeconfig", cluster.Kubeconfig(t, ""), "--cache-dir", t.TempDir())
+
+	text := wordsOf(fetchView(t, at, "/applications/flux/store"))
+	for _, want := range []string{"Class dc1", "class dc1 not received", "shop/ web Deployment 1", "Pod web-1-a Allowed"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "was not read") {
+			t.Errorf("want %q: %s", want, text)
+		}
+	}
+}
