@@ -49,7 +49,7 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/classes/dc1":              "tenant-acme-lab/site",
 		"/tenants":                  "every Pod must run on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
-		"/drain?node=dc1-a":         "memory. It can be scheduled on",
+		"/drain?node=dc1-a":         "A drain-sized one fits on",
 		"/drain?class=dc1":          "The maintenance of 3 nodes",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Deployment shop/search can run 3 Pods",

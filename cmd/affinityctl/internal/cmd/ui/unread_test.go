@@ -74,3 +74,14 @@ func TestWorkloads_ReleaseShowsItsTargetNamespace(t *testing.T) {
 		}
 	}
 }
+
+// The pages share one scan, which only the first of them runs.
+func TestUI_EveryPageShowsWarningsOfTheScan(t *testing.T) {
+	const misspelt = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: shop}, spec: {nodeselector: {a: b}, containers: [{name: a}]}}"
+	at, _ := startUI(t, "--snapshot", clitest.WriteFile(t, deployedElsewhere+misspelt))
+	for _, path := range []string{"/", "/applications", "/applications/shop/-"} {
+		if text := wordsOf(fetchView(t, at, path)); strings.Count(text, `did you mean "nodeSelector"`) != 1 {
+			t.Errorf("%s: want the warning once: %s", path, text)
+		}
+	}
+}
