@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// ListInterval is the shortest time between two reads of the same list.
-	ListInterval = 30 * time.Second
+	// listInterval is the shortest time between two reads of the same list.
+	listInterval = 30 * time.Second
 	// idleTimeout is how long a list that no command reads is still watched.
 	idleTimeout = time.Minute
 	// listOverheadBytes is the memory of an empty list, with its watch and its dictionary.
@@ -80,7 +80,7 @@ func (c *Cache) maintain(k key, l *list, config *rest.Config) {
 		err = l.watch(api)
 	}
 	l.stopWatching()
-	time.Sleep(ListInterval - time.Since(began))
+	time.Sleep(listInterval - time.Since(began))
 	c.remove(k, l)
 }
 

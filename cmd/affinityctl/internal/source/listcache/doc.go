@@ -2,12 +2,12 @@
 //
 // A Reader is the http.RoundTripper of one command's clients. It answers list requests from the Cache, and passes all
 // other requests on. The Cache reads a list from the API server when a command first asks for it, and then keeps it
-// current with a watch. It stores the API server's JSON, and knows no kind. The commands therefore run the same code,
+// current with a watch. It stores whole objects, as the API server sends them. The commands therefore run the same code,
 // on the same objects, with and without it.
 //
 // These rules limit the load on the API server, and the age of the data:
 //
-//   - A list is read only when a command asks for it, and at most once every ListInterval. If its watch is forbidden
+//   - A list is read only when a command asks for it, and at most once every 30 seconds. If its watch is forbidden
 //     or fails, the list stays as it is for the rest of that interval, and Version.At shows its age.
 //   - A list that no command has read for a minute is dropped, and its watch ends.
 //   - Each user has separate lists, which are read with that user's credentials. A watch is renewed every 20 seconds,

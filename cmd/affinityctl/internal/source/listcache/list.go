@@ -3,7 +3,6 @@ package listcache
 import (
 	"bytes"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -38,21 +37,24 @@ type list struct {
 // snapshot is the content of a list at one time.
 type snapshot struct {
 	head  listHead
-	items []item // sorted by key
+	items []*item // sorted by key
 	// dictionary is the first object. Objects of one kind are so alike that it makes the others several times smaller.
 	dictionary *s2.Dict
 	at         time.Time     // when the items were last known to be current
 	changed    chan struct{} // closed when the list changes or is discarded
 }
 
+// item is one object. Both of its encodings are compressed.
 type item struct {
-	key        string // namespace/name, which is also the order of the API server
-	compressed []byte
+	key      string // namespace/name, which is also the order of the API server
+	json     []byte
+	protobuf atomic.Pointer[[]byte] // nil until a client has asked for it
 }
 
-func (i item) size() int64 { return int64(len(i.key) + len(i.compressed)) }
+// size estimates the memory of an item. Its protobuf is up to twice as large as its JSON, which suits the dictionary better.
+func (i *item) size() int64 { return int64(len(i.key) + 3*len(i.json)) }
 
-func compareKey(i item, key string) int { return strings.Compare(i.key, key) }
+func compareKey(i *item, key string) int { return strings.Compare(i.key, key) }
 
 func newList(freeBytes *atomic.Int64) *list {
 	return &list{
@@ -72,8 +74,11 @@ func (l *list) load(from *api) error {
 	add := func(text []byte) error {
 		l.hasPage = true
 		added, _, err := l.newItem(text)
+		if err != nil {
+			return err
+		}
 		l.current.items = append(l.current.items, added)
-		return errors.Join(err, l.reserve(added.size()))
+		return l.reserve(added.size())
 	}
 	for {
 		head, err := from.readPage(l.current.head.Metadata.Continue, add)
@@ -85,7 +90,7 @@ func (l *list) load(from *api) error {
 		}
 		l.current.head, l.hasPage = head, true
 		if head.Metadata.Continue == "" {
-			slices.SortFunc(l.current.items, func(a, b item) int { return compareKey(a, b.key) })
+			slices.SortFunc(l.current.items, func(a, b *item) int { return compareKey(a, b.key) })
 			return nil
 		}
 	}
@@ -116,7 +121,7 @@ func (l *list) reserve(size int64) error {
 }
 
 // newItem compresses an object, and also returns its resourceVersion.
-func (l *list) newItem(text []byte) (_ item, resourceVersion string, _ error) {
+func (l *list) newItem(text []byte) (_ *item, resourceVersion string, _ error) {
 	var object struct {
 		Metadata struct {
 			Namespace       string `json:"namespace"`
@@ -125,7 +130,7 @@ func (l *list) newItem(text []byte) (_ item, resourceVersion string, _ error) {
 		} `json:"metadata"`
 	}
 	if err := json.Unmarshal(text, &object, lenient); err != nil {
-		return item{}, "", err
+		return nil, "", err
 	}
 
 	if len(l.current.items) == 0 { // a snapshot keeps the dictionary of its own items
@@ -133,7 +138,7 @@ func (l *list) newItem(text []byte) (_ item, resourceVersion string, _ error) {
 		l.current.dictionary = s2.MakeDict(slices.Concat(padding, text[:min(len(text), s2.MaxDictSize)]), nil)
 	}
 	l.buffer = l.current.dictionary.Encode(l.buffer[:0], text)
-	return item{object.Metadata.Namespace + "/" + object.Metadata.Name, bytes.Clone(l.buffer)}, object.Metadata.ResourceVersion, nil
+	return &item{key: object.Metadata.Namespace + "/" + object.Metadata.Name, json: bytes.Clone(l.buffer)}, object.Metadata.ResourceVersion, nil
 }
 
 // watch applies events until the API server ends the watch.
@@ -163,10 +168,10 @@ func (l *list) apply(event watch.EventType, text []byte) error {
 		return nil
 	}
 
-	var replacement []item
+	var replacement []*item
 	var growth int64
 	if event != watch.Deleted {
-		replacement, growth = []item{updated}, updated.size()
+		replacement, growth = []*item{updated}, updated.size()
 	}
 	start, exists := slices.BinarySearchFunc(l.current.items, updated.key, compareKey)
 	end := start

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
@@ -188,6 +189,14 @@ func TestCache_SharesAListBetweenItsForms(t *testing.T) {
 		if err != nil || len(partial.Items) != 3 {
 			f.t.Errorf("only the metadata: %v, %v", partial, err)
 		}
+		for _, contentType := range []string{runtime.ContentTypeJSON, runtime.ContentTypeProtobuf} {
+			result := typedcorev1.NewForConfigOrDie(config).RESTClient().Get().Resource("pods").SetHeader("Accept", contentType).Do(f.t.Context())
+			var got string
+			var pods corev1.PodList
+			if err := result.ContentType(&got).Into(&pods); err != nil || got != contentType || len(pods.Items) != 3 || pods.Items[2].Namespace != "shop" {
+				f.t.Errorf("asked for %s, got %s: %v, %v", contentType, got, pods, err)
+			}
+		}
 		f.expect("db jane web", 1)
 
 		f.list("jane", "", "a=1,b=2")
@@ -231,7 +240,7 @@ func TestCache_WithoutAWatchListsOncePerInterval(t *testing.T) {
 				fault(f)
 				for lists := 1; lists <= 3; lists++ {
 					first := f.expect("db jane web", lists)
-					time.Sleep(ListInterval - time.Second)
+					time.Sleep(listInterval - time.Second)
 					if last := f.expect("db jane web", lists); !last.At.Equal(first.At) || last.HasChanged() {
 						f.t.Errorf("the same list seems %s newer, changed: %t", last.At.Sub(first.At), last.HasChanged())
 					}
@@ -248,7 +257,7 @@ func TestCache_WithoutAWatchListsOncePerInterval(t *testing.T) {
 func TestCache_ListsAgainAfterAnExpiredWatch(t *testing.T) {
 	runFixture(t, plenty, func(f fixture) {
 		f.expect("db jane web", 1)
-		time.Sleep(ListInterval)
+		time.Sleep(listInterval)
 		f.events <- `{"type":"ERROR","object":{"kind":"Status","code":410}}`
 		f.expect("db jane web", 2)
 	})
@@ -262,7 +271,7 @@ func TestCache_FollowsPermissions(t *testing.T) {
 		f.expect("db jane web", 1)
 
 		f.set(func() { f.forbidList, f.forbidWatch = true, true })
-		time.Sleep(ListInterval)
+		time.Sleep(listInterval)
 		f.expect("Forbidden", 1)
 	})
 }

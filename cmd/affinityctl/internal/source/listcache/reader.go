@@ -5,14 +5,10 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/client-go/rest"
 )
 
@@ -95,8 +91,6 @@ type transport struct {
 	timeout time.Duration
 }
 
-// RoundTrip answers a list request with complete objects in JSON. Kubernetes' clients accept that even if they prefer
-// protobuf or only metadata, because an API server need not support either.
 func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	selected, isList := parseCollection(request, t.prefix)
 	if !isList {
@@ -114,11 +108,11 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 
-	page, err := taken.page(request.URL.Query())
+	contentType, page, err := taken.page(request)
 	if err != nil {
 		return nil, err
 	}
-	return newResponse(request, http.StatusOK, http.Header{"Content-Type": {"application/json"}}, page), nil
+	return newResponse(request, http.StatusOK, http.Header{"Content-Type": {contentType}}, page), nil
 }
 
 // WrappedRoundTripper lets client-go reach the underlying transport.
@@ -148,41 +142,4 @@ func (r *Reader) snapshotOf(request *http.Request, selected collection) (*snapsh
 	r.snapshots[selected] = taken
 	r.version = r.version.Join(Version{At: taken.at, changes: []chan struct{}{taken.changed}})
 	return taken, nil
-}
-
-// page returns the JSON of the page that a query asks for. A continue token is the index of the next item.
-func (s *snapshot) page(query url.Values) ([]byte, error) {
-	// Both parameters are optional, and come from our own clients.
-	start, _ := strconv.Atoi(query.Get("continue"))
-	limit, _ := strconv.Atoi(query.Get("limit"))
-
-	page := struct {
-		listHead
-		Items []jsontext.Value `json:"items"`
-	}{listHead: s.head}
-	items := s.items[start:]
-	if limit > 0 && limit < len(items) {
-		items = items[:limit]
-		page.Metadata.Continue = strconv.Itoa(start + limit)
-	}
-
-	head, err := json.Marshal(page)
-	if err != nil {
-		return nil, err
-	}
-
-	// Append the objects to the empty array, so that the encoder does not validate them again.
-	text := bytes.NewBuffer(bytes.TrimSuffix(head, []byte("]}")))
-	var object []byte
-	for i := range items {
-		if object, err = s.dictionary.Decode(object[:0], items[i].compressed); err != nil {
-			return nil, err
-		}
-		if i > 0 {
-			text.WriteByte(',')
-		}
-		text.Write(object)
-	}
-	text.WriteString("]}")
-	return text.Bytes(), nil
 }
