@@ -31,6 +31,21 @@ func serveShop(t *testing.T) (*apiserver.Server, *SourceBackend) {
 	return cluster, NewSourceBackend(src, false, func(string) {})
 }
 
+// serveUI serves a handler until the test ends. It then waits for the commands, which outlive their requests and
+// write to the test's directory.
+func serveUI(t *testing.T, handler http.Handler) *httptest.Server {
+	ui, results := httptest.NewServer(handler), handler.(*guard).page.results
+	t.Cleanup(func() {
+		ui.Close()
+		harness.Holds(t, "the commands have ended", func() bool {
+			results.mu.Lock()
+			defer results.mu.Unlock()
+			return len(results.inFlight) == 0
+		})
+	})
+	return ui
+}
+
 // openPage opens the event stream of a page until the test ends, and returns its latest update.
 func openPage(t *testing.T, ui *httptest.Server, target string) *atomic.Pointer[update] {
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, ui.URL+target, http.NoBody)
@@ -73,8 +88,7 @@ func TestSourceBackend_ListsABusyClusterOnceForAllPages(t *testing.T) {
 		t.Errorf("%d requests without an open page", cluster.Reads())
 	}
 
-	ui := httptest.NewServer(handler)
-	t.Cleanup(ui.Close)
+	ui := serveUI(t, handler)
 	pod := url.QueryEscape("{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: shop}, spec: {containers: [{name: a, image: a}]}}")
 	pages := map[string]*atomic.Pointer[update]{}
 	for _, target := range []string{
@@ -125,8 +139,7 @@ func TestSourceBackend_ListsABusyClusterOnceForAllPages(t *testing.T) {
 
 func TestStream_NamesTheDeletedObject(t *testing.T) {
 	cluster, backend := serveShop(t)
-	ui := httptest.NewServer(newLiveHandler(backend))
-	t.Cleanup(ui.Close)
+	ui := serveUI(t, newLiveHandler(backend))
 
 	want := map[string]string{
 		"/nodes/node-a":                "Node node-a",
