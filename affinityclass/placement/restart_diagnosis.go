@@ -73,6 +73,22 @@ func failsWithout(a, b *tally) bool {
 	return false
 }
 
+// explainFailure reports whether free resources would let the workload finish in every trial in which it has failed.
+// Otherwise, it returns the reasons of the conflict that remains. Some trial must have failed.
+//
+// The filter that rejected a Pod does not show the cause. The only nodes that satisfy a spread may be full, or the Pod
+// that an affinity needs may be waiting for room. New trials with free resources do not show it either, because their
+// Pods get other nodes, and so can avoid a conflict by chance. So the failed trials themselves continue.
+func (t *tally) explainFailure() (reasons []*Reason, lacksOnlyRoom bool) {
+	for _, each := range t.stalls {
+		each.trial.continueWithRoom()
+		if each.rollout.hasFailed() {
+			return each.rollout.failures, false
+		}
+	}
+	return t.reasons, true
+}
+
 // diagnose fills in the Reasons, Pending, Conflicts and Full of a workload whose restart fails. joint is
 // its tally from the restart of all workloads. Some trial in it must have failed, so that it has a reason.
 //
@@ -83,7 +99,6 @@ func failsWithout(a, b *tally) bool {
 //   - a lack of capacity: Pods fail under the actual load, even if all old Pods are deleted first
 //   - the update strategy: Pods fail only next to the old Pods that the rollout keeps
 func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *RestartResult) {
-	result.Reasons = joint.reasons
 	jointStage := firstReason(joint.reasons).Stage
 	// Replace all Pods of this workload at once, which takes the update strategy out of the picture.
 	underLoad := sim.replaceAtOnce(workload, withActualLoad)
@@ -95,24 +110,23 @@ func (sim *restartSimulation) diagnose(workload *Restart, joint *tally, result *
 	conflict := firstReason(withRoom)
 	isAffinityConflict := conflict != nil && (conflict.Stage == StageAffinity || conflict.Stage == StageTags)
 	if isAffinityConflict && conflict.Stage != jointStage {
-		result.Pending = countReasons(joint.reasons)
-		result.Full = jointStage == StageResources
+		result.Reasons, result.Full = joint.explainFailure()
+		result.Pending = countReasons(result.Reasons)
 		return
 	}
 
 	// Report a conflict first, because a lack of capacity must not hide it.
 	result.Pending = countReasons(underLoad)
 	result.Conflicts = countReasons(withRoom)
-	switch {
-	case result.Conflicts > 0:
+	if result.Conflicts > 0 {
 		result.Reasons = withRoom
-	case result.Pending > 0:
+		return
+	}
+
+	// The update strategy or the other restarts can cause a conflict too.
+	result.Reasons, result.Full = joint.explainFailure()
+	if result.Full && result.Pending > 0 {
 		result.Reasons = underLoad
-		result.Full = true
-	default:
-		// Only the old Pods that the rollout keeps are in the way. Find out whether it is their resources.
-		rolloutWithRoom := sim.runTrials([]Restart{*workload}, withFreeResources)[0]
-		result.Full = !rolloutWithRoom.failedInSomeTrial()
 	}
 }
 

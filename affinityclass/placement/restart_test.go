@@ -2,6 +2,8 @@ package placement_test
 
 import (
 	"fmt"
+	"reflect"
+	"strings"
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
@@ -33,6 +35,7 @@ func TestRestart_PreemptsOnlyThePodsInTheWay(t *testing.T) {
 		"host port":         {changes{hostPort(80)}, changes{hostPort(80)}},
 		"own anti-affinity": {changes{apart("victim", v1.LabelHostname)}, nil},
 		"its anti-affinity": {nil, changes{apart("new", v1.LabelHostname)}},
+		"spread":            {changes{app("victim"), spreads("victim", v1.LabelHostname, 1, func(c *v1.TopologySpreadConstraint) { c.MinDomains = new(int32(2)) })}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := placement.NewSnapshot()
@@ -94,5 +97,87 @@ func TestRestart_StopsAtTheAttachLimit(t *testing.T) {
 		if result.Pending != wantPending {
 			t.Errorf("%d new Pods: got %+v, want %d Pending", count, result, wantPending)
 		}
+	}
+}
+
+func TestRestart_WorkloadWithoutResultStillCompetes(t *testing.T) {
+	s := cluster(node("a"))
+	tooMany := starting(t, "first", 2, asks(v1.ResourceCPU, "3"))
+	tooMany.Detail = placement.NoResult
+	second := later(starting(t, "second", 1, asks(v1.ResourceCPU, "3")))
+
+	results := s.Restart([]placement.Restart{tooMany, second}, placement.Options{})
+	if !reflect.ValueOf(results[0]).IsZero() {
+		t.Errorf("first: got %+v, want an empty result", results[0])
+	}
+	if !results[1].Displaced || !results[1].Full {
+		t.Errorf("second: got %+v, want it to lose its room", results[1])
+	}
+}
+
+// Each Pod of the long rollout takes a round, in which the stuck Pod gets its turn.
+func TestRestart_WaitingPodKeepsItsStepLimit(t *testing.T) {
+	const nodes, stepsPerNode = 200, 500
+	s := placement.NewSnapshot()
+	for i := range nodes {
+		s.SetNode(node(nodeName(i), zone("z0")))
+	}
+	long := placement.Restart{Name: "agents", Paired: true, MaxUnavailable: 1}
+	for i := range nodes {
+		replica := moving(t, s, fmt.Sprint("agent", i), nodeName(i)).Replicas[0]
+		replica.Node = nodeName(i)
+		long.Replicas = append(long.Replicas, replica)
+	}
+
+	for want, obstacle := range map[string]func(*v1.Pod){
+		placement.StageAffinity:  near("gone", v1.LabelTopologyZone),
+		placement.StageResources: asks(v1.ResourceCPU, "5"),
+	} {
+		result := s.Restart([]placement.Restart{starting(t, "stuck", 1, obstacle), long}, placement.Options{Limit: nodes * stepsPerNode})[0]
+		if got := summarize(result); got != "fails: "+want {
+			t.Errorf("got %q, want a failure of the stage %s", got, want)
+		}
+	}
+}
+
+// In the first trial, the Pod fails before the other workload acts.
+func TestRestart_WaitingPodNoticesWhatItWaitsFor(t *testing.T) {
+	type changes = []func(*v1.Pod)
+	large := asks(v1.ResourceCPU, "3")
+	priority := func(p *v1.Pod) { p.Spec.Priority = new(int32(100)) }
+	mounts := func(p *v1.Pod) {
+		p.Spec.Volumes = []v1.Volume{{Name: "data", VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
+	}
+	onHost := func(name string) func(*v1.Pod) { return selects(v1.LabelHostname, name) }
+
+	// The Pod waits for node a. Node b is in the same zone, and node c in another.
+	for name, tt := range map[string]struct{ waiting, old, next changes }{
+		"resources":               {changes{large}, changes{on("a"), large}, changes{onHost("c")}},
+		"host port":               {changes{hostPort(80)}, changes{on("a"), hostPort(80)}, changes{onHost("c")}},
+		"room for a preemption":   {changes{asks(v1.ResourceCPU, "4"), priority}, changes{on("a"), large, priority}, changes{onHost("c")}},
+		"affinity target arrives": {changes{near("other", v1.LabelTopologyZone)}, changes{on("c")}, changes{onHost("b")}},
+		"own anti-affinity":       {changes{apart("other", v1.LabelTopologyZone)}, changes{on("b")}, changes{onHost("c")}},
+		"its anti-affinity":       {nil, changes{on("b"), apart("waiting", v1.LabelTopologyZone)}, changes{onHost("c")}},
+		"exclusive claim":         {changes{mounts}, changes{on("b"), mounts}, changes{onHost("c")}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			claim := &v1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data"}}
+			claim.Spec = v1.PersistentVolumeClaimSpec{VolumeName: "data", AccessModes: []v1.PersistentVolumeAccessMode{v1.ReadWriteOncePod}}
+			old := pod("other", tt.old...)
+			s := cluster(node("a", zone("z0")), node("b", zone("z0")), node("c", zone("z1")), old, pod("small", on("a"), asks(v1.ResourceCPU, "1")),
+				claim, &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "data"}})
+
+			waiting := starting(t, "waiting", 1, append(tt.waiting, onHost("a"))...)
+			other := starting(t, "other", 1, tt.next...)
+			other.Replicas[0].Old = request(t, old)
+
+			if alone := s.Restart([]placement.Restart{waiting}, placement.Options{})[0]; alone.Reasons == nil && alone.Victims == nil {
+				t.Fatalf("got %+v without the other restart, want the Pod to be blocked", alone)
+			}
+			result := s.Restart([]placement.Restart{waiting, other}, placement.Options{})[0]
+			if got := summarize(result); result.Reasons != nil || strings.Contains(strings.Join(result.Unknown, ""), "it depends on the order") {
+				t.Errorf("got %q (%v), want the Pod to find a node in every order", got, result.Unknown)
+			}
+		})
 	}
 }

@@ -1,0 +1,1 @@
+score: a harmless change passes

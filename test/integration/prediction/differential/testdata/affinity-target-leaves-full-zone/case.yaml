@@ -1,0 +1,2 @@
+score: a breaking change fails
+reported: [shop/web]
