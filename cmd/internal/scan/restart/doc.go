@@ -7,6 +7,7 @@
 //   - A plan lists the steps of one workload's restart. Each step deletes an old Pod, creates a new one, or does both.
 //   - A newcomer is a workload that the policy or a change sends to other nodes.
 //   - A neighbour is a workload that can use the same nodes as a newcomer.
+//   - A leader is a workload whose Pods the required Pod affinity of another workload, its follower, selects.
 //   - A probe is a plan that only tests whether its Pods would fit. It takes no capacity.
 //
 // # The rules of the simulation
@@ -29,13 +30,13 @@
 //   - A rolling update that needs a ReadWriteOnce disk on two nodes counts as Pending. The result is unknown if the
 //     new Pod may get the old node, or if another workload holds the disk.
 //   - After a change to Nodes, a rollout that fails only after the evictions may lack room or is unknown. One that
-//     already stalls is not reported.
+//     already stalls is not reported, and neither is one that the rollouts of its leaders were as likely to stall before.
 //   - Scheduling gates are assumed to be removed. If a change adds one to a template, the result is unknown.
 //   - A new Pod gets the sidecars and requests that a running Pod has and its template lacks.
 //   - Static Pods are ignored, and so are PodDisruptionBudgets during preemption.
 //
-// The result is also unknown if the model says that a running Pod cannot run, or if it depends on the order of events
-// even on empty nodes.
+// The result is also unknown if the model says that a running Pod cannot run, or if it fails in some orders of events,
+// and free resources would not let it go on.
 //
 // Kueue's choice of a flavor is not predicted. A Deployment is assumed to keep its flavor, so a class outside that
 // flavor can conflict with a nodeSelector that the template does not have.

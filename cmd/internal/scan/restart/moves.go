@@ -47,9 +47,8 @@ func (r *run) mayStay(p *plan) bool {
 		return false
 	}
 
-	usable := r.nodes.index([]*plan{p})
 	return !slices.ContainsFunc(p.steps, func(each step) bool {
-		canKeepNode := each.createsPod() && each.oldPodRuns() && usable.hasNode(each.oldPod.Node)
+		canKeepNode := each.createsPod() && each.oldPodRuns() && r.nodes.canUse(p, each.oldPod.Node)
 		return !canKeepNode || r.planner.getsNewTemplate(each.newPod.Source)
 	})
 }

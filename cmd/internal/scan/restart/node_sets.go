@@ -59,6 +59,11 @@ func (s *nodeSets) ofPlan(p *plan) []*nodeSet {
 	return s.byPlan[p]
 }
 
+// canUse reports whether some new Pod of a plan can use a node.
+func (s *nodeSets) canUse(p *plan, node string) bool {
+	return slices.ContainsFunc(s.ofPlan(p), func(set *nodeSet) bool { return slices.Contains(set.names, node) })
+}
+
 // ofPod returns the nodes that suit the node selector, node affinity and tolerations of a Pod.
 func (s *nodeSets) ofPod(pod *corev1.Pod) *nodeSet {
 	spec := corev1.PodSpec{NodeSelector: pod.Spec.NodeSelector, Tolerations: pod.Spec.Tolerations}

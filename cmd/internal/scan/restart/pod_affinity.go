@@ -32,7 +32,7 @@ func (p planner) mayLackAffinityTarget(w *admit.Workload) bool {
 	}
 
 	for _, other := range p.Workloads {
-		if other.HasPods() && allSelect(terms, w, other.PodOrTemplate().Subject) {
+		if reaches(&terms[0], w, other.Object.Namespace) && other.HasPods() && allSelect(terms, w, other.PodOrTemplate().Subject) {
 			return false
 		}
 	}
@@ -71,26 +71,38 @@ func hasPodAffinity(p *plan) bool {
 	return affinity != nil && affinity.PodAffinity != nil
 }
 
-// hasAffinityTo reports whether a required Pod affinity of one workload may select the Pods of another, before or
-// after the change.
-func hasAffinityTo(w, target *admit.Workload) bool {
-	pod := target.PodOrTemplate().Subject
+// affinityOf returns a function that reports whether a required Pod affinity of a workload may select the Pods of another,
+// before or after the change.
+func affinityOf(w *admit.Workload) func(target *admit.Workload) bool {
 	terms := requiredPodAffinity(&w.PodOrTemplate().Request.Pod)
-	return slices.ContainsFunc(terms, func(term corev1.PodAffinityTerm) bool {
-		return selects(term, w, pod) || pod.IsReplacedByChange() && selects(term, w, pod.Before)
-	})
+	return func(target *admit.Workload) bool {
+		return slices.ContainsFunc(terms, func(term corev1.PodAffinityTerm) bool {
+			if !reaches(&term, w, target.Object.Namespace) { // this is much cheaper than finding the Pod
+				return false
+			}
+			pod := target.PodOrTemplate().Subject
+			return selects(term, w, pod) || pod.IsReplacedByChange() && selects(term, w, pod.Before)
+		})
+	}
 }
 
 // selects reports whether a term of the Pod affinity of w may select a Pod, or the Pods of a template.
 func selects(term corev1.PodAffinityTerm, w *admit.Workload, target *inventory.Subject) bool {
-	namespaces := term.Namespaces
-	if len(namespaces) == 0 {
-		namespaces = []string{w.Object.Namespace}
-	}
-	if term.NamespaceSelector == nil && !slices.Contains(namespaces, target.Object.Namespace) {
+	if !reaches(&term, w, target.Object.Namespace) {
 		return false
 	}
 
 	selector, err := metav1.LabelSelectorAsSelector(term.LabelSelector)
 	return err == nil && selector.Matches(labels.Set(target.PodLabels()))
+}
+
+// reaches reports whether a term of the Pod affinity of w may select Pods in a namespace.
+func reaches(term *corev1.PodAffinityTerm, w *admit.Workload, namespace string) bool {
+	switch {
+	case term.NamespaceSelector != nil:
+		return true
+	case len(term.Namespaces) == 0:
+		return namespace == w.Object.Namespace
+	}
+	return slices.Contains(term.Namespaces, namespace)
 }
