@@ -181,3 +181,23 @@ func TestRestart_WaitingPodNoticesWhatItWaitsFor(t *testing.T) {
 		})
 	}
 }
+
+// Each Pod of db is tied to its zone. While db-1 is missing, the spread keeps a new Pod out of the other zone.
+func TestRestart_SpreadThatAPreemptionBreaksIsALackOfRoom(t *testing.T) {
+	s := cluster(node("a", zone("z0")), node("b", zone("z1")))
+	ignoresAffinity := func(c *v1.TopologySpreadConstraint) { c.NodeAffinityPolicy = new(v1.NodeInclusionPolicyIgnore) }
+	db := placement.Restart{Name: "db", Paired: true, MaxUnavailable: 1, Later: true}
+	for i, host := range []string{"a", "b", "a"} {
+		spec := []func(*v1.Pod){app("db"), asks(v1.ResourceCPU, "1"), selects(v1.LabelHostname, host), spreads("db", v1.LabelTopologyZone, 1, ignoresAffinity)}
+		old := pod(fmt.Sprint("db-", i), append(spec, on(host))...)
+		s.SetPod(old)
+		replica := starting(t, old.Name, 1, spec...).Replicas[0]
+		replica.Old = request(t, old)
+		db.Replicas = append(db.Replicas, replica)
+	}
+	urgent := starting(t, "urgent", 1, asks(v1.ResourceCPU, "4"), selects(v1.LabelHostname, "b"), func(p *v1.Pod) { p.Spec.Priority = new(int32(100)) })
+
+	if got := s.Restart([]placement.Restart{db, urgent}, placement.Options{})[0]; !got.Full {
+		t.Errorf("got %q, want a lack of room", summarize(got))
+	}
+}
