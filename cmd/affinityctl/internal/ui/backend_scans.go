@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"reflect"
-	"strings"
 	"sync"
 	"time"
 
@@ -23,7 +22,6 @@ type cachedScan struct {
 	mu       sync.Mutex         // held by the command that runs or uses the scan
 	scan     *source.SharedScan // nil until a scan has succeeded
 	settings *settings.Settings // that the scan has used
-	warnings string             // that the scan has printed
 	freshness
 }
 
@@ -32,7 +30,6 @@ type scanLease struct {
 	cache   *lruCache[*cachedScan]
 	user    User
 	source  *source.Source       // of the command
-	stderr  *strings.Builder     // of the command
 	isFresh func(freshness) bool // nil if no earlier scan will do
 
 	held   *cachedScan
@@ -63,7 +60,6 @@ func (l *scanLease) take(entry *cachedScan) *source.SharedScan {
 		return nil
 	}
 	l.reused = new(entry.freshness)
-	l.stderr.WriteString(entry.warnings)
 	return entry.scan
 }
 
@@ -84,9 +80,8 @@ func (l *scanLease) FindOrRun(ctx context.Context, namespace string, run func(co
 	defer context.AfterFunc(ctx, cancel)()
 
 	entry.scan = nil // frees its memory for the next one
-	began, printed := time.Now(), l.stderr.Len()
+	began := time.Now()
 	scan, err := run(scanContext)
-	entry.warnings = l.stderr.String()[printed:]
 	entry.scan, entry.settings, entry.freshness = scan, l.source.Settings, freshness{began, time.Now(), l.source.ListVersion()}
 
 	if len(l.source.Files) == 0 { // the scan of a cluster becomes too old for any page
