@@ -19,7 +19,7 @@ func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
 	base := logIn(t, tab, at)
 
 	do(t, tab, chromedp.Navigate(base+"/classes/gpu"))
-	if users := evaluate[string](t, tab, `document.getElementById("usable-by").innerText.trim()`); users != "ml" {
+	if users := evaluate[string](t, tab, `document.getElementById("usable-by").innerText.trim()`); users != "affinity-system kube-system ml" {
 		t.Errorf("the reserved class is usable by %q", users)
 	}
 	do(t, tab, chromedp.Navigate(base+"/namespaces"))
