@@ -106,7 +106,7 @@ func copyCode(t *testing.T, tab context.Context) string {
 func TestViews_ClusterWithoutFlux(t *testing.T) {
 	cp := installWithoutFlux(t)
 	at := startUI(t, "--kubeconfig", cp.Kubeconfig())
-	tab := openTab(t, screens[0], "status of 400")
+	tab := openTab(t, screens[0], "status of 400", "status of 404")
 	base := logIn(t, tab, at)
 	const workloadPage = "/applications/shop/-?workload="
 
@@ -133,7 +133,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 			{"/classes", []string{"4 workloads, 9 Pods", "1 workload, 1 Pod"}},
 			{"/classes/gpu", []string{"nvidia.com/gpu 1/4", "tolerations: - effect: NoSchedule key: gpu", "shop/train"}},
 			{"/nodes", []string{"3 nodes", "nvidia.com/gpu 1/4"}},
-			{"/nodes/dc1-a", []string{"shop/db StatefulSet dc1 db-0 db-1"}},
+			{"/nodes/dc1-a", []string{"shop/db StatefulSet dc1 db-0 Allowed db-1 Allowed"}},
 			{"/preview?object=deployment/legacy&namespace=shop", []string{"Pod shop/legacy-0, shop/legacy-1: Unsatisfiable", "Fix:"}},
 			{"/drain?node=gpu-a", []string{"The drain of gpu-a is blocked", "Pod shop/train-"}},
 			{"/impact?what=label&of=gpu-a&to=pool-", []string{"shop/train", "Pods that no longer match their node: train-", "would stay Pending"}},
