@@ -29,9 +29,6 @@ type User struct {
 	QuotaKey string // the same for all tokens that one user or tenant can obtain
 }
 
-// isProxied reports whether the request came through a proxy, so that its commands run with the user's own token.
-func (u User) isProxied() bool { return u.Token != "" }
-
 // Result is the outcome of a command.
 type Result struct {
 	Report output.Report // nil if the command failed
