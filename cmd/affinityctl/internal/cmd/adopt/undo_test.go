@@ -19,7 +19,7 @@ func TestUndo_RefusalForLackOfRoomStaysAFailure(t *testing.T) {
 		Conclusion: scan.Conclusion{Result: diagnose.ResultCapacity, Severity: diagnose.Warning},
 	}
 	plan := &undoPlan{namespace: &corev1.Namespace{}, report: &UndoReport{RemovesLabel: true, MayLackRoom: []conclusion.Workload{web}}}
-	if err := (&Options{}).carryOut(t.Context(), nil, nil, plan); err != nil {
+	if err := (&Options{}).carryOut(t.Context(), nil, plan); err != nil {
 		t.Fatal(err)
 	}
 
