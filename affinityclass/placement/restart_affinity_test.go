@@ -80,6 +80,22 @@ func TestRestart_ScoresAllNodesForThePodThatAnotherFollows(t *testing.T) {
 	}
 }
 
+// db prefers the only node of zone z1. Of more than 100 nodes, the scheduler scores only some, and may miss that one.
+func TestRestart_FollowedPodMayMissItsBestNodeInALargePool(t *testing.T) {
+	for nodes, want := range map[int]string{100: "runs", 200: "unknown: "} {
+		s := cluster(node("best", zone("z1")))
+		for i := range nodes - 1 {
+			s.SetNode(node(nodeName(i), zone("z0")))
+		}
+		db := moving(t, s, "db", "best", prefersZone("z1"))
+		web := starting(t, "web", 1, selects(v1.LabelTopologyZone, "z1"), near("db", v1.LabelTopologyZone))
+
+		if got := summarize(s.Restart([]placement.Restart{db, later(web)}, placement.Options{})[1]); !strings.HasPrefix(got, want) {
+			t.Errorf("%d nodes: got %q, want %q", nodes, got, want)
+		}
+	}
+}
+
 // The scheduler may put db on any of the nodes, and only that of zone z0 suits web. Which trials do so depends on the
 // number of nodes.
 func TestRestart_ConflictInSomeOrdersIsNoLackOfRoom(t *testing.T) {
