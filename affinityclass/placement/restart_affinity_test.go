@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
@@ -138,6 +139,26 @@ func TestRestart_BlamesRoomOnlyIfItReleasesTheStalledRollout(t *testing.T) {
 
 			if got := summarize(s.Restart([]placement.Restart{db, later(web)}, placement.Options{})[1]); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+// db does not restart, and has no other node. With free resources, it would not have been preempted.
+func TestRestart_AffinityThatAPreemptionBreaksIsALackOfRoom(t *testing.T) {
+	large := asks(v1.ResourceCPU, "3")
+	for name, recreate := range map[string]func(types.NamespacedName) *placement.Request{
+		"its replacement is not simulated": nil,
+		"its replacement finds no node":    func(types.NamespacedName) *placement.Request { return starting(t, "db", 1, large).Replicas[0].Request },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := cluster(node("a", zone("z0")), pod("db", on("a"), large))
+			urgent := starting(t, "urgent", 1, large, func(p *v1.Pod) { p.Spec.Priority = new(int32(100)) })
+			urgent.Recreate = recreate
+			web := starting(t, "web", 1, near("db", v1.LabelTopologyZone))
+
+			if got := summarize(s.Restart([]placement.Restart{urgent, later(web)}, placement.Options{})[1]); got != "lacks room" {
+				t.Errorf("got %q, want a lack of room", got)
 			}
 		})
 	}
