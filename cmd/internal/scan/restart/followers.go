@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
@@ -23,8 +24,7 @@ const (
 )
 
 // checkFollowers finds the followers whose leaders put them at the same risk on the nodes before the change. Such a follower
-// gets the result of restarting alone, as in the scan before the change. results has one entry for each of r.plans, and is
-// edited in place.
+// gets the result of restarting without its leaders. results has one entry for each of r.plans, and is edited in place.
 func (r *run) checkFollowers(results []placement.RestartResult) {
 	if !r.planner.changesNodes() || !r.cluster.IsAfterChange() {
 		return
@@ -45,10 +45,34 @@ func (r *run) checkFollowers(results []placement.RestartResult) {
 
 	before := r.stallRisksBeforeChange(groups)
 	for at, group := range groups {
-		if follower := group[0]; before[at] != neverStalls && r.stallRiskOf(group) <= before[at] {
-			results[follower] = r.simulate(r.inputs[follower])[0]
+		if follower := group[0]; before[at] != neverStalls && r.stallRiskOf(r.inputsOf(group)) <= before[at] {
+			results[follower] = r.restartWithoutLeaders(group)
 		}
 	}
+}
+
+// restartWithoutLeaders returns the result for the first plan of withLeaders if its leaders stay on their nodes. It still
+// competes with the other workloads that need new nodes, but must not rely on the room that they free.
+func (r *run) restartWithoutLeaders(group []int) placement.RestartResult {
+	inputs, planIndex := []placement.Restart{r.inputs[group[0]]}, []int{group[0]}
+	if alone := r.simulate(inputs...)[0]; !isSafe(&alone) {
+		return alone
+	}
+
+	for i, p := range r.plans {
+		needsNewNodes := r.mustRestart(i) || p.trigger != Follows && r.planner.isNewcomer(p)
+		if needsNewNodes && !p.isProbe() && !slices.Contains(group, i) {
+			rival := r.inputs[i]
+			rival.Detail = placement.NoResult
+			inputs, planIndex = append(inputs, rival), append(planIndex, i)
+		}
+	}
+
+	result := r.simulate(inputs...)[0]
+	for i, rival := range result.Rivals { // the caller expects indexes into r.plans
+		result.Rivals[i] = planIndex[rival]
+	}
+	return result
 }
 
 // withLeaders returns the index of a plan, followed by those of the plans that it follows, directly or through others.
@@ -74,12 +98,17 @@ func (r *run) mustRestart(index int) bool {
 	return !r.planner.isOptional(p)
 }
 
-// stallRiskOf restarts the plans of withLeaders together, and returns the risk for the first.
-func (r *run) stallRiskOf(group []int) stallRisk {
-	inputs := make([]placement.Restart, len(group))
-	for at, i := range group {
-		inputs[at] = r.inputs[i]
-		inputs[at].Detail = placement.NoResult
+func (r *run) inputsOf(group []int) (inputs []placement.Restart) {
+	for _, i := range group {
+		inputs = append(inputs, r.inputs[i])
+	}
+	return inputs
+}
+
+// stallRiskOf restarts the plans of withLeaders together, and returns the risk for the first. It edits inputs.
+func (r *run) stallRiskOf(inputs []placement.Restart) stallRisk {
+	for i := range inputs {
+		inputs[i].Detail = placement.NoResult
 	}
 	inputs[0].Detail = placement.WithoutExceeds
 
@@ -99,9 +128,23 @@ func (r *run) stallRisksBeforeChange(groups [][]int) (risks []stallRisk) {
 	defer r.setNodes(func(node inventory.NodeChange) (from, to *corev1.Node) { return node.Before, node.After })
 
 	for _, group := range groups {
-		risks = append(risks, r.stallRiskOf(group))
+		risks = append(risks, r.stallRiskBeforeChange(group))
 	}
 	return risks
+}
+
+// stallRiskBeforeChange gives the new Pods the node constraints of the running ones. The change may edit a class together
+// with the Nodes, and the Pods of the new class may fit none of the earlier nodes.
+func (r *run) stallRiskBeforeChange(group []int) stallRisk {
+	var inputs []placement.Restart
+	for _, i := range group {
+		input, err := r.inputOf(r.plans[i].onPresentNodes(), admit.WithPolicy)
+		if err != nil {
+			return neverStalls // nothing shows that the stall is older than the change
+		}
+		inputs = append(inputs, input)
+	}
+	return r.stallRiskOf(inputs)
 }
 
 // setNodes replaces one version of each changed Node in the placement snapshot with another. A version is nil if the node

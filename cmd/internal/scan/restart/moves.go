@@ -82,11 +82,16 @@ func (r *run) stallsWithoutMove(p *plan) bool {
 		return false
 	}
 
+	result, err := r.simulateAlone(p.onPresentNodes(), admit.WithPolicy, placement.WithoutExceeds)
+	return err == nil && result.Full
+}
+
+// onPresentNodes returns a copy of the plan in which each new Pod has the node constraints and tolerations of its old one.
+func (p *plan) onPresentNodes() *plan {
 	unmoved := *p
 	unmoved.steps = slices.Clone(p.steps)
-	for i := range unmoved.steps {
-		unmoved.steps[i].keepsNodes = true
+	for i, each := range unmoved.steps {
+		unmoved.steps[i].keepsNodes = each.hasOldPod()
 	}
-	result, err := r.simulateAlone(&unmoved, admit.WithPolicy, placement.WithoutExceeds)
-	return err == nil && result.Full
+	return &unmoved
 }
