@@ -143,3 +143,29 @@ func TestUnreplaced_PodIsStillEvicted(t *testing.T) {
 		t.Errorf("got\n%s", script)
 	}
 }
+
+func TestEmptyDir_LossIsReportedByDrainAndMaintain(t *testing.T) {
+	t.Parallel()
+	const scratch = "volumes: [{name: tmp, emptyDir: {}}], "
+	owned := func(kind, spec string) string { return running(kind, "", spec) + controller(kind, spec, "", "") }
+	for _, tt := range []struct {
+		name, objects string
+		losesData     bool
+	}{
+		{"a Pod that moves", owned("ReplicaSet", scratch+cpu("1")), true},
+		{"a Pod that is not replaced", operated("example.com/v1", "Agent", "", pinnedToN1+scratch), true},
+		{"a Pod that is not evicted", operated("apps/v1", "DaemonSet", "", scratch), false},
+		{"no such volume", owned("ReplicaSet", cpu("1")), false},
+	} {
+		snapshot := threeNodes + namespace("shop", "", "") + tt.objects
+		for _, command := range []string{"drain", "maintain", "drain -o manifest --image example.com/pause:3"} {
+			code, out, _ := clitest.Invoke(t, snapshot, append(strings.Fields(command), "n1", "--snapshot", "-")...)
+			if hasNoPlaceholder := strings.Contains(command, "manifest") && out == ""; hasNoPlaceholder {
+				continue
+			}
+			if code != 0 || strings.Contains(out, "emptyDir data is deleted") != tt.losesData {
+				t.Errorf("%s, %s: exit code %d, want the loss: %t:\n%s", tt.name, command, code, tt.losesData, out)
+			}
+		}
+	}
+}

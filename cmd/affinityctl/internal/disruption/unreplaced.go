@@ -26,8 +26,26 @@ func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 		Node:     pod.Spec.NodeName,
 		Fails:    loss.Fails,
 		Why:      cmp.Or(loss.Unreplaced, "it runs only on this node"),
-		EmptyDir: slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil }),
+		EmptyDir: hasEmptyDir(pod),
 	}
+}
+
+// LosesData says what an eviction does to a Pod with an emptyDir volume.
+const LosesData = "emptyDir data is deleted"
+
+func hasEmptyDir(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil })
+}
+
+// EmptyDirPods returns the sorted names of the Pods that lose an emptyDir volume when a node is drained.
+func EmptyDirPods(node *surge.Candidate) (names []string) {
+	for _, pod := range slices.Concat(node.Reschedulable(), node.Unreplaced()) {
+		if hasEmptyDir(pod) {
+			names = append(names, client.ObjectKeyFromObject(pod).String())
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Move is the eviction of a Pod that is expected to be replaced.

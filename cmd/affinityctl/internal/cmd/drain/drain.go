@@ -99,6 +99,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	// 5. Build the report.
 	notes := slices.Concat(coverageNotes, output.MapSlice(modeNotes, output.Note.String), limitNotes, predictor.Notes())
 	report := newReport(simulation, predictor.Unreplaced, classes, notes)
+	report.EmptyDir = disruption.EmptyDirPods(candidate)
 	report.conclude(simulation, newDrainedOverlay(loaded.Placement(), simulation, candidate, scheduler), predictor, unread)
 
 	inputNotes := slices.DeleteFunc(slices.Concat(coverageNotes, limitNotes), func(note string) bool { return slices.Contains(unread, note) })

@@ -14,7 +14,7 @@ import (
 
 // Answer returns the wording of the report for the web UI.
 func (r *Report) Answer() output.Answer {
-	return r.Summary.Answer(append(r.describeDestinations(), r.describePlaceholder()...)...)
+	return r.Summary.Answer(slices.Concat(r.describeDataLoss(), r.describeDestinations(), r.describePlaceholder())...)
 }
 
 // Text formats the answer and its causes, and then the placeholder, wrapped to width.
@@ -25,6 +25,7 @@ func (r *Report) Text(width int) string {
 		p.Line(0, "")
 	}
 	p.Causes(r.Summary.Causes)
+	p.Entries(r.describeDataLoss()...)
 	p.Entries(r.describeDestinations()...)
 
 	if placeholder := r.describePlaceholder(); len(placeholder) > 0 {
@@ -33,6 +34,15 @@ func (r *Report) Text(width int) string {
 	}
 	p.Notes(r.Summary.Notes)
 	return p.String()
+}
+
+// describeDataLoss names the Pods that lose data. That is not among the causes, because it does not stop the drain.
+func (r *Report) describeDataLoss() []output.Entry {
+	if len(r.EmptyDir) == 0 {
+		return nil
+	}
+	loss := output.Cause{Severity: output.Uncertain, Kind: "Pod", Names: r.EmptyDir, Problem: disruption.LosesData}
+	return []output.Entry{loss.Entry()}
 }
 
 // describeDestinations says where the Pods and Machines go that no cause names.

@@ -38,6 +38,8 @@ type Report struct {
 	Unmodelled []Unmodelled        `json:"unmodelled"` // what was not evaluated
 	Unmanaged  []string            `json:"unmanaged"`  // Pods that no controller will recreate
 	Notes      []string            `json:"notes"`      // missing input and assumptions
+	// EmptyDir lists the evicted Pods that have an emptyDir volume, whose data the eviction deletes.
+	EmptyDir []string `json:"emptyDir,omitempty"`
 
 	Summary output.Summary `json:"-"`
 	// Certain is true if nothing blocks the drain, every Pod fits, and everything that could block the drain was read.

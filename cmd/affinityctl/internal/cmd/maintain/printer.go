@@ -86,7 +86,7 @@ func (s *Step) describe(number int) output.Entry {
 		add(output.Harmless, output.ListBetween(notReplaced+": ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
 	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
-		add(output.Uncertain, output.ListBetween(losesData+": ", pods, ""))
+		add(output.Uncertain, output.ListBetween(disruption.LosesData+": ", pods, ""))
 	}
 	for _, budget := range s.Budgets {
 		if !budget.Stops {
@@ -100,7 +100,7 @@ func (s *Step) describe(number int) output.Entry {
 func (s *Step) listEvictions() (lines []string) {
 	add := func(line string, hasEmptyDir bool) {
 		if hasEmptyDir {
-			line += "; " + losesData
+			line += "; " + disruption.LosesData
 		}
 		lines = append(lines, line)
 	}
@@ -113,10 +113,7 @@ func (s *Step) listEvictions() (lines []string) {
 	return lines
 }
 
-const (
-	notReplaced = "evicted and not replaced"
-	losesData   = "emptyDir data is deleted"
-)
+const notReplaced = "evicted and not replaced"
 
 func (p *Move) line() string { return p.Name + " " + p.destination() }
 
