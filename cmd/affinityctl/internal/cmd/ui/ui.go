@@ -38,7 +38,7 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	if err := o.validate(src); err != nil {
 		return err
 	}
-	subject, err := o.describeSource(src)
+	subject, err := o.pinSource(src)
 	if err != nil {
 		return err
 	}
@@ -125,8 +125,9 @@ func (o *Options) validate(src *source.Source) error {
 	return nil
 }
 
-// describeSource returns the name of the cluster or files, for the page header.
-func (o *Options) describeSource(src *source.Source) (string, error) {
+// pinSource returns the name of the cluster or files, for the page header. Each request reads the kubeconfig again, so
+// pinSource selects its current context in src. Otherwise "kubectl config use-context" would change the cluster.
+func (o *Options) pinSource(src *source.Source) (string, error) {
 	if len(src.Files) > 0 {
 		return strings.Join(output.MapSlice(src.Files, filepath.Base), ", "), nil
 	}
@@ -138,11 +139,10 @@ func (o *Options) describeSource(src *source.Source) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	currentContext := ""
 	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil {
-		currentContext = raw.CurrentContext
+		src.Context = new(cmp.Or(*src.Context, raw.CurrentContext))
 	}
-	return cmp.Or(*src.Context, currentContext, cluster.Config.Host), nil
+	return cmp.Or(*src.Context, cluster.Config.Host), nil
 }
 
 // newErrorLogger returns a function that prints errors and skips consecutive duplicates. An empty

@@ -30,7 +30,7 @@ type Cache struct {
 
 // key identifies a list.
 type key struct {
-	user string
+	server, user string
 	collection
 }
 

@@ -50,8 +50,8 @@ func (v Version) Join(other Version) Version {
 	return Version{At: slices.MinFunc([]time.Time{v.At, other.At}, time.Time.Compare), changes: slices.Concat(v.changes, other.changes)}
 }
 
-// NewReader returns a Reader that reads missing lists with config. All Readers with the same user share their lists, so
-// user must identify the cluster and the credentials in config.
+// NewReader returns a Reader that reads missing lists with config. All Readers with the same server and user share their
+// lists, so user must identify the credentials in config.
 func (c *Cache) NewReader(user string, config *rest.Config) (*Reader, error) {
 	server, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *Reader) snapshotOf(request *http.Request, selected collection) (*snapsh
 		return nil, errFull
 	}
 
-	taken, err := r.cache.findOrStart(key{r.user, selected}, r.config).take(request.Context(), selected.namespace)
+	taken, err := r.cache.findOrStart(key{r.config.Host, r.user, selected}, r.config).take(request.Context(), selected.namespace)
 	if err != nil {
 		r.uncached[selected] = errors.Is(err, errFull)
 		return nil, err
