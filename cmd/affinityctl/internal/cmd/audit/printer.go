@@ -48,8 +48,9 @@ func (r Report) Text(width int) string {
 func (r Report) headline() string {
 	workloads := conclusion.Of(r.Workloads)
 	others := len(r.otherProblems()) + r.Summary.Underived
+	listed := slices.DeleteFunc(slices.Clone(r.Workloads), func(w *scan.WorkloadRecord) bool { return !conclusion.NeedsEntry(w) })
 
-	text := conclusion.HeadlineWith(workloads, workloads, others)
+	text := conclusion.HeadlineWith(workloads, conclusion.Of(listed), others)
 	allWouldRun := conclusion.Count(workloads) == ""
 	if others > 0 && allWouldRun {
 		text = "Every workload would run, but see " + output.Plural(others, "other finding")

@@ -1,6 +1,7 @@
 package ui_test
 
 import (
+	"fmt"
 	"html"
 	"regexp"
 	"strings"
@@ -82,6 +83,60 @@ func TestUI_EveryPageShowsWarningsOfTheScan(t *testing.T) {
 	for _, path := range []string{"/", "/applications", "/applications/shop/-"} {
 		if text := wordsOf(fetchView(t, at, path)); strings.Count(text, `did you mean "nodeSelector"`) != 1 {
 			t.Errorf("%s: want the warning once: %s", path, text)
+		}
+	}
+}
+
+// viewerFlags returns the flags for a user who, as with the role view, may read neither nodes nor HelmReleases.
+func viewerFlags(t *testing.T, objects string) []string {
+	cluster := apiserver.New(t, objects)
+	cluster.Forbid("nodes", "helmreleases")
+	return []string{"--kubeconfig", cluster.Kubeconfig(t, ""), "--cache-dir", t.TempDir()}
+}
+
+func TestHeadline_PromisesOnlyFindingsThatFollow(t *testing.T) {
+	// The first is denied. The second is admitted, and has no finding, although its scheduling cannot be checked.
+	objects := deployedElsewhere
+	for name, class := range map[string]string{"typo": "dc7", "fine": "dc1"} {
+		objects += fmt.Sprintf(`
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: shop, uid: %[1]s, annotations: {affinity.cozystack.io/class: %s}},
+  spec: {replicas: 1, template: {spec: {nodeSelector: {zone: dc1}, containers: [{name: a}]}}}}`, name, class)
+	}
+	flags := viewerFlags(t, objects)
+
+	texts := map[string]string{}
+	for _, command := range []string{"status", "workloads", "audit"} {
+		_, texts[command], _ = clitest.Invoke(t, "", append([]string{command, "-A"}, flags...)...)
+	}
+	at, _ := startUI(t, flags...)
+	for _, path := range []string{"/", "/applications"} {
+		texts[path] = wordsOf(fetchView(t, at, path))
+	}
+
+	for name, text := range texts {
+		if !strings.Contains(text, "1 workload would be denied, and 1 workload could not be evaluated") || strings.Contains(text, "other finding") {
+			t.Errorf("%s: %s", name, text)
+		}
+	}
+}
+
+func TestPages_ClaimNothingAboutAnUnreadRelease(t *testing.T) {
+	const finishedJob = `
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate, namespace: shop, uid: j, labels: {helm.toolkit.fluxcd.io/name: store, helm.toolkit.fluxcd.io/namespace: flux}}
+spec: {template: {spec: {containers: [{name: a}]}}}
+status: {succeeded: 1, conditions: [{type: Complete, status: "True"}]}`
+	at, _ := startUI(t, viewerFlags(t, deployedElsewhere+finishedJob)...)
+
+	for path, want := range map[string]string{
+		"/applications": "migrate Job 0 NoPods Unknown unknown",
+		"/classes/dc1":  "Workloads in this class None found in what could be read.",
+	} {
+		if page := fetchView(t, at, path); !strings.Contains(wordsOf(page), want) || strings.Contains(page, `kept"`) {
+			t.Errorf("%s: want %q and nothing green: %s", path, want, wordsOf(page))
 		}
 	}
 }
