@@ -148,6 +148,11 @@ func TestStream_NamesTheDeletedObject(t *testing.T) {
 		"/classes/dc1":                 "AffinityClass dc1",
 		"/drain?class=dc1":             "AffinityClass dc1",
 		"/applications?namespace=shop": "Namespace shop",
+
+		"/impact?what=label&of=node-a&to=a%3Db": "Node node-a",
+		"/impact?what=class&of=dc1&to=a%3Db":    "AffinityClass dc1",
+		"/impact?what=mode&of=shop&to=warn":     "Namespace shop",
+		"/impact?delete=yes&manifest=" + url.QueryEscape("{apiVersion: v1, kind: Node, metadata: {name: node-a}}"): "Node node-a",
 	}
 	pages := map[string]*atomic.Pointer[update]{}
 	for target := range want {

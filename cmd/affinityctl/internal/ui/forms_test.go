@@ -43,36 +43,33 @@ func TestForms_RejectInvalidInput(t *testing.T) {
 	handler := serveTwoPools(t)
 	const node, class = "/impact?what=label&of=general-3&to=", "/impact?what=class&of=general&to="
 	for target, want := range map[string]string{
-		node:                                          "Enter at least one label",
-		node + ",":                                    "Enter at least one label",
-		node + "pool:+fast":                           `"pool:" is not a label`,
-		node + "pool":                                 `"pool" is not a label`,
-		node + "pool!%3Dx":                            `"pool!=x" is not a valid label`,
-		node + "pool%3D%3Dx":                          `"pool==x" is not a valid label`,
-		node + "pool%3Da/b":                           `"pool=a/b" is not a valid label`,
-		node + "%3Dx":                                 `"=x" is not a valid label`,
-		node + "-":                                    `"-" is not a valid label`,
-		node + "pool%3Da+pool-":                       "The label pool is listed twice",
-		class:                                         "Enter at least one label",
-		class + "pool-":                               "replaces the whole node selector",
-		"/impact?what=mode&of=shop&to=":               "The mode must be deny, standard, warn or audit",
-		"/impact?what=mode&of=shop&to=Warn":           "The mode must be deny, standard, warn or audit",
-		"/impact?what=mode&of=&to=deny":               "Enter the name",
-		"/impact?what=mode&of=shpo&to=deny":           "Namespace shpo does not exist",
-		"/impact?what=label&of=gone&to=a%3Db":         "Node gone does not exist",
-		"/impact?what=class&of=gone&to=a%3Db":         "AffinityClass gone does not exist",
-		node + "a%3Db&manifest=kind:+Node":            "not both",
-		node + "a%3Db&delete=yes":                     "not both",
-		"/impact?manifest=+":                          "The manifest is empty",
-		"/impact?manifest=kind:+Node":                 "the manifest: document 1",
-		"/drain?class=general&node=fast-1":            "either nodes or a class",
-		"/drain?node=fast-1&maintenance-taint=--gone": `maintenance taint "--gone"`,
-		"/nodes?selector=a/b/c%3Dd":                   `selector "a/b/c=d": `,
-		"/nodes?sort=gpu":                             "no node has this resource",
-		"/applications?verdict=Fine":                  `verdict "Fine" is not one of`,
+		node:                                "Enter at least one label",
+		node + ",":                          "Enter at least one label",
+		node + "pool:+fast":                 `"pool:" is not a label`,
+		node + "pool":                       `"pool" is not a label`,
+		node + "pool!%3Dx":                  `"pool!=x" is not a valid label`,
+		node + "pool%3D%3Dx":                `"pool==x" is not a valid label`,
+		node + "pool%3Da/b":                 `"pool=a/b" is not a valid label`,
+		node + "%3Dx":                       `"=x" is not a valid label`,
+		node + "-":                          `"-" is not a valid label`,
+		node + "pool%3Da+pool-":             "The label pool is listed twice",
+		class:                               "Enter at least one label",
+		class + "pool-":                     "replaces the whole node selector",
+		"/impact?what=mode&of=shop&to=":     "The mode must be deny, standard, warn or audit",
+		"/impact?what=mode&of=shop&to=Warn": "The mode must be deny, standard, warn or audit",
+		"/impact?what=mode&of=&to=deny":     "Enter the name",
+		node + "a%3Db&manifest=kind:+Node":  "not both",
+		node + "a%3Db&delete=yes":           "not both",
+		"/impact?manifest=+":                "The manifest is empty",
+		"/impact?manifest=kind:+Node":       "the manifest: document 1",
+		"/drain?class=general&node=fast-1":  "either nodes or a class",
+		"/drain?node=fast-1&maintenance-taint=--gone":              `maintenance taint "--gone"`,
+		"/nodes?selector=a/b/c%3Dd":                                `selector "a/b/c=d": `,
+		"/nodes?sort=gpu":                                          "no node has this resource",
+		"/applications?verdict=Fine":                               `verdict "Fine" is not one of`,
 		"/preview?object=deployment/db&namespace=shop&replicas=-1": "replicas -1 must not be negative",
 		"/preview?object=pod/finished&namespace=shop&replicas=2":   "replicas applies only to manifests and workloads",
-		"/impact?manifest=%23": "no objects to change",
+		"/impact?manifest=%23":                                     "no objects to change",
 		"/impact?manifest=" + url.QueryEscape("{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}}"): "namespace",
 		"/drain?node=fast-1&parallel=0":            "not a positive integer",
 		"/preview?object=deployment/db&manifest=a": "either a manifest or an existing object",
@@ -265,5 +262,47 @@ func TestPreview_OffersToSetTheReplicas(t *testing.T) {
 	text := wordsOf(call(handler, http.MethodGet, html.UnescapeString(link[1]), "", nil).Body.String())
 	if !strings.Contains(text, "can run 1 Pod") || strings.Count(text, "(3 nodes tied)") != 2 { // in the result and in the table
 		t.Error(text)
+	}
+}
+
+func TestDrain_LossOfDataIsNotGreen(t *testing.T) {
+	handler := serveTwoPools(t, `{apiVersion: v1, kind: Pod, spec: {nodeName: spare-1, containers: [{name: a}], volumes: [{name: tmp, emptyDir: {}}]},
+  metadata: {name: agent, namespace: shop, ownerReferences: [{apiVersion: longhorn.io/v1beta2, kind: InstanceManager, name: agent, uid: a, controller: true}]}}
+---
+{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: none, namespace: shop}}`)
+	for _, nodes := range []string{"spare-1", "spare-1,general-3"} {
+		page := call(handler, http.MethodGet, "/drain?node="+nodes, "", nil).Body.String()
+		for _, want := range []string{`class="headline warned"`, "can go ahead", "emptyDir data is deleted"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("%s lacks %q: %s", nodes, want, page)
+			}
+		}
+	}
+}
+
+func TestImpact_MissingTargetIsNotFound(t *testing.T) {
+	handler := serveTwoPools(t)
+	for query, want := range map[string]string{
+		"what=mode&of=shpo&to=deny":   "Namespace shpo does not exist",
+		"what=label&of=gone&to=a%3Db": "Node gone does not exist",
+		"what=class&of=gone&to=a%3Db": "AffinityClass gone does not exist",
+	} {
+		w := call(handler, http.MethodGet, "/impact?"+query, "", nil)
+		text := wordsOf(w.Body.String())
+		if w.Code != http.StatusNotFound || !strings.Contains(text, want) || strings.Contains(text, "document 1") || flagOrNil.MatchString(text) {
+			t.Errorf("%s: status %d, want %q: %s", query, w.Code, want, text)
+		}
+	}
+}
+
+// The cell has room for one reason, which must be the one that the text counts.
+func TestPreview_NamesTheFirstFilterThatRulesOutANode(t *testing.T) {
+	handler := serveTwoPools(t, `{apiVersion: v1, kind: Node, metadata: {name: cordoned, labels: {pool: general}},
+  spec: {unschedulable: true, taints: [{key: node.kubernetes.io/unschedulable, effect: NoSchedule}]}, status: {allocatable: {cpu: 8, pods: 110}}}`)
+	page := call(handler, http.MethodGet, "/preview?manifest="+url.QueryEscape(fmt.Sprintf(barePod, "")), "", nil).Body.String()
+	for _, want := range []string{"1 node(s): node unschedulable", "<summary>unschedulable</summary>"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("want %q: %s", want, page)
+		}
 	}
 }

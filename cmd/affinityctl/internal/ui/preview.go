@@ -149,9 +149,11 @@ func fillColumn(item *preview.Item, rows []nodeRow, column int) {
 			continue
 		}
 		*c = cell{Kind: "no", Fix: row.Fix}
-		for _, stage := range sortedKeys(row.Reasons) {
-			c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " ")) // the cell names only the first stage
-			c.Why = append(c.Why, row.Reasons[stage])
+		for _, stage := range item.Stages {
+			if reason, fails := row.Reasons[stage.Stage]; fails {
+				c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage.Stage, "_", " ")) // the cell names only the first stage
+				c.Why = append(c.Why, reason)
+			}
 		}
 	}
 
