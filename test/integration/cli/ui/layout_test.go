@@ -64,7 +64,13 @@ var longNames = strings.ReplaceAll(`
 func TestEveryView_Layout(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "long.yaml")
 	objects.Must(t, os.WriteFile(file, []byte(fixtureText(t)+longNames), 0o600))
-	at := startLabelledOnlyUI(t, "--snapshot", file)
+
+	// The rules decide which results the pages have to fit.
+	t.Run("labelled only", func(t *testing.T) { checkLayout(t, startLabelledOnlyUI(t, "--snapshot", file)) })
+	t.Run("default rules", func(t *testing.T) { checkLayout(t, startUI(t, "--snapshot", file)) })
+}
+
+func checkLayout(t *testing.T, at string) {
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
 	for _, view := range expectedViews {
