@@ -26,7 +26,7 @@ func TestLimiter_SlowUserDoesNotBlockOthers(t *testing.T) {
 		leave()
 		var err error
 		for i := range 100 {
-			_, err = a.get(gone, User{"greedy", "greedy"}, query{Request: Request{Command: "preview", Stdin: strconv.Itoa(i)}})
+			_, err = a.get(gone, User{Token: "greedy", QuotaKey: "greedy"}, query{Request: Request{Command: "preview", Stdin: strconv.Itoa(i)}})
 			synctest.Wait()
 		}
 		if statusOf(err) != http.StatusTooManyRequests {
@@ -34,7 +34,7 @@ func TestLimiter_SlowUserDoesNotBlockOthers(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := a.get(ctx, User{"other", "other"}, query{Request: Request{Command: "nodes"}}); err != nil {
+		if _, err := a.get(ctx, User{Token: "other", QuotaKey: "other"}, query{Request: Request{Command: "nodes"}}); err != nil {
 			t.Errorf("another user's request failed: %v", err)
 		}
 		time.Sleep(time.Hour) // let the commands time out

@@ -54,7 +54,7 @@ func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 		return
 	}
 	if r.Method == http.MethodPost && !wantsJSON {
-		req.redirect(w, req.storeSubmission())
+		req.submit(w)
 		return
 	}
 	if err := cmp.Or(req.loadSubmission(), checkManifestSize(req.links())); err != nil {

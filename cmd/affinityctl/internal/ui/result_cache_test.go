@@ -23,7 +23,7 @@ func newLargeResultCache(t *testing.T, config Config) (*resultCache, *slowBacken
 	config.Backend = source
 	a := newResultCache(config)
 	return a, source, func(user string, command ...string) {
-		if _, err := a.get(t.Context(), User{user, user}, query{Request: Request{Command: command[0], Options: command[1:]}, large: true}); err != nil {
+		if _, err := a.get(t.Context(), User{Token: user, QuotaKey: user}, query{Request: Request{Command: command[0], Options: command[1:]}, large: true}); err != nil {
 			t.Error(err)
 		}
 	}

@@ -15,12 +15,12 @@ import (
 // guard is the middleware that authenticates requests, rejects cross-origin requests and sets security headers.
 type guard struct {
 	Config
-	page      *server // writes the error pages; it has no Root, which they must not reveal
-	next      http.Handler
-	quotaKeys *lruCache[string] // by token hash, the key under which that user's requests are limited
+	page  *server // writes the error pages; it has no Root, which they must not reveal
+	next  http.Handler
+	users *lruCache[User] // by token hash, and without the token
 }
 
-// maxCachedTokens limits the size of guard.quotaKeys.
+// maxCachedTokens limits the size of guard.users.
 const maxCachedTokens = 4096
 
 // cookieName is the name of the cookie that holds Config.Token.
@@ -122,7 +122,7 @@ func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool
 	return User{}, false
 }
 
-// authenticateBearer identifies the user of a request's bearer token. It caches the quota key, but
+// authenticateBearer identifies the user of a request's bearer token. It caches the identity, but
 // never permissions.
 func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
@@ -131,20 +131,20 @@ func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	}
 
 	sum := sha256.Sum256([]byte(token))
-	if quotaKey, known := g.quotaKeys.Get(sum); known {
-		return User{token, quotaKey}, nil
+	if user, known := g.users.Get(sum); known {
+		user.Token = token
+		return user, nil
 	}
 
-	quotaKey, err := g.Backend.QuotaKey(r.Context(), token)
+	user, err := g.Backend.Identify(r.Context(), token)
 	if err != nil {
 		return User{}, &httpError{status: http.StatusBadGateway, why: err.Error()}
 	}
-	isInvalidToken := quotaKey == ""
-	if isInvalidToken {
+	if isInvalidToken := user == (User{}); isInvalidToken {
 		return User{}, &httpError{status: http.StatusUnauthorized, why: "The API server rejected your token. Log in again."}
 	}
-	g.quotaKeys.Add(sum, quotaKey)
-	return User{token, quotaKey}, nil
+	g.users.Add(sum, User{Name: user.Name, QuotaKey: user.QuotaKey})
+	return user, nil
 }
 
 func (g *guard) matchesToken(token string) bool {

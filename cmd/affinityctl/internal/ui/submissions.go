@@ -20,7 +20,18 @@ const (
 
 // submissionKey includes the user, so that a URL from a proxy's log shows nothing to anybody else.
 func submissionKey(user User, id string) digest {
-	return sha256.Sum256([]byte(user.QuotaKey + "\x00" + id))
+	return sha256.Sum256([]byte(user.Name + "\x00" + id))
+}
+
+// submit stores a posted form, and refers to its page. A script cannot read a redirect, so page.js asks for the URL.
+func (req *viewRequest) submit(w http.ResponseWriter) {
+	page := req.storeSubmission()
+	if req.Header.Get("Accept") != "text/uri-list" {
+		req.redirect(w, page)
+		return
+	}
+	w.Header().Set("Location", req.Root+page)
+	w.WriteHeader(http.StatusCreated)
 }
 
 // storeSubmission stores the manifest of a posted form, and returns the URL of the page for that form.

@@ -28,6 +28,21 @@ func TestSubmission_IsShownOnlyToItsUser(t *testing.T) {
 	}
 }
 
+func TestSubmission_IsHiddenFromAccountsThatShareItsQuota(t *testing.T) {
+	const secret, owner = "hunter2", "tenant-acme:admin"
+	handler := New(Config{Backend: proxiedBackend(t), LogError: func(string) {}})
+	as := func(account string) func(*http.Request) {
+		return func(r *http.Request) { r.Header.Set("Authorization", "Bearer system:serviceaccount:"+account) }
+	}
+
+	page := call(handler, http.MethodPost, "/preview", "manifest="+secret, as(owner)).Header().Get("Location")
+	for _, account := range []string{owner, "tenant-acme:viewer", "tenant-acme-lab:admin"} {
+		if body := call(handler, http.MethodGet, page, "", as(account)).Body.String(); strings.Contains(body, secret) != (account == owner) {
+			t.Errorf("%s gets: %s", account, wordsOf(body))
+		}
+	}
+}
+
 func TestSubmission_OldestIsDropped(t *testing.T) {
 	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"impact": "{}"}})
 	store := func(manifest string) string {

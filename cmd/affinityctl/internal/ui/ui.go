@@ -16,9 +16,8 @@ import (
 
 // Backend runs commands for the UI. It must be safe for concurrent use.
 type Backend interface {
-	// QuotaKey returns the key that a token's requests are counted under, or "" if the token is
-	// invalid.
-	QuotaKey(ctx context.Context, token string) (string, error)
+	// Identify returns the user of a bearer token, or the zero User if the token is invalid.
+	Identify(ctx context.Context, token string) (User, error)
 	// Run runs a command with the permissions of user.
 	Run(ctx context.Context, user User, request Request) Result
 }
@@ -26,6 +25,7 @@ type Backend interface {
 // User identifies the sender of a request.
 type User struct {
 	Token    string // bearer token for the API server; empty to use the kubeconfig
+	Name     string // as the API server reports it
 	QuotaKey string // the same for all tokens that one user or tenant can obtain
 }
 
@@ -97,7 +97,7 @@ func New(config Config) http.Handler {
 
 	errorPages := *p
 	errorPages.Root = ""
-	return &guard{Config: config, page: &errorPages, next: http.StripPrefix(config.Root, mux), quotaKeys: newLRUCache[string](maxCachedTokens)}
+	return &guard{Config: config, page: &errorPages, next: http.StripPrefix(config.Root, mux), users: newLRUCache[User](maxCachedTokens)}
 }
 
 // Prefetch starts the query of a snapshot's start page, so that its result is cached when the browser opens. It waits

@@ -106,10 +106,13 @@ func decodeSummary(text string) output.Summary {
 	return hidden.Summary
 }
 
-// QuotaKey returns the part of the token before the first dot.
-func (v *fakeBackend) QuotaKey(_ context.Context, token string) (string, error) {
+// Identify takes the part of the token before the first dot for the user's name.
+func (v *fakeBackend) Identify(_ context.Context, token string) (User, error) {
 	who, _, _ := strings.Cut(token, ".")
-	return who, nil
+	if who == "" {
+		return User{}, nil
+	}
+	return User{Token: token, Name: who, QuotaKey: who}, nil
 }
 
 const (

@@ -7,13 +7,18 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
+
+	"github.com/cozystack/affinityclass/test/framework/harness"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
 func TestToken_ReachesNoOtherLocalServer(t *testing.T) {
@@ -84,6 +89,37 @@ func TestManifest_StaysOutOfTheHistory(t *testing.T) {
 			}
 		})
 	}
+}
+
+// If a POST loads an error page, the browser saves its body in the profile, to restore the tab.
+func TestManifest_FailedSubmissionLoadsNoPage(t *testing.T) {
+	snapshot := fixtureFile(t)
+	at, pid := startUIProcess(t, "--snapshot", snapshot)
+	printed, err := url.Parse(at)
+	objects.Must(t, err)
+	tab := openTab(t, screens[0], "ERR_", "status of 4")
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/preview"))
+	history := historyURLs(t, tab)
+	fill(t, tab, "[name=manifest]", previewManifest)
+
+	submit := func(wantError string) {
+		t.Helper()
+		do(t, tab, chromedp.Click(chromedp.CSS(manifestFormButton)))
+		awaitText(t, tab, wantError)
+		if got := historyURLs(t, tab); !slices.Equal(got, history) || valueOf(t, tab, "[name=manifest]") != previewManifest {
+			t.Fatalf("%s: the form was left, and the history is %q", wantError, got)
+		}
+	}
+
+	objects.Must(t, syscall.Kill(pid, syscall.SIGINT))
+	harness.Holds(t, "the UI has stopped", func() bool {
+		return evaluate[bool](t, tab, "fetch(location.href).then(() => false, () => true)")
+	})
+	submit("affinityctl is not responding")
+
+	startUI(t, "--snapshot", snapshot, "--port", printed.Port())
+	submit("The token changes on every start")
+	assertAccessible(t, tab, screens[0], "the error")
 }
 
 // historyURLs returns the URLs of the tab's history, oldest first.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"syscall"
 	"testing"
@@ -149,6 +150,21 @@ func TestOldData_DeadUI(t *testing.T) {
 	awaitBanner(t, tab, "possibly out of date: affinityctl is not responding")
 }
 
+func TestOldData_RestartedUI(t *testing.T) {
+	kubeconfig := apiserver.New(t, fixtureText(t)).Kubeconfig(t, "")
+	at, pid := startUIProcess(t, "--kubeconfig", kubeconfig)
+	printed, err := url.Parse(at)
+	objects.Must(t, err)
+	tab := openTab(t, screens[0], "ERR_", "status of 401")
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/nodes"))
+	awaitLive(t, tab, "11 nodes")
+
+	objects.Must(t, syscall.Kill(pid, syscall.SIGINT))
+	awaitBanner(t, tab, "affinityctl is not responding")
+	startUI(t, "--kubeconfig", kubeconfig, "--port", printed.Port())
+	awaitBanner(t, tab, "Open the URL that affinityctl ui printed")
+}
+
 // The stream has its heartbeats, and nothing fails, so only the page's own clock can notice.
 func TestOldData_RefreshThatDoesNotFinish(t *testing.T) {
 	cluster := apiserver.New(t, fixtureText(t))
@@ -193,6 +209,26 @@ func TestFilter_MatchesTheListAfterBack(t *testing.T) {
 	harness.Holds(t, "the filter and the list show all nodes", func() bool {
 		const matches = `document.readyState === "complete" && document.body.innerText.includes("11 nodes") && !document.querySelector("[name=class]").value`
 		ok, err := chromedp.Run(tab, chromedp.Evaluate[bool](matches)) // fails while the page loads
+		return err == nil && ok
+	})
+}
+
+func TestImpact_FormMatchesTheResultAfterBack(t *testing.T) {
+	tab := openTab(t, screens[0])
+	do(t, tab, chromedp.Navigate(logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))+"/impact?what=label&of=fra1-a&to=rack%3Dr1"))
+	for field, value := range map[string]string{"what": "mode", "of": "analytics", "to": "warn"} {
+		fill(t, tab, "[name="+field+"]", value)
+	}
+	follow(t, tab, shortFormButton)
+	assertShows(t, tab, "the second change", "setting namespace analytics to warn mode")
+
+	evaluate[bool](t, tab, "history.back(), true")
+	harness.Holds(t, "the form and the result show the first change", func() bool {
+		// A browser restores the fields after pageshow, so the script waits for the timers that are due by then.
+		const matches = `document.readyState === "complete" && new Promise(done => setTimeout(done)).then(() =>
+			document.body.innerText.includes("labelling node fra1-a") &&
+			["what", "of", "to"].map(name => document.forms[0].elements[name].value).join(" ") === "label fra1-a rack=r1")`
+		ok, err := chromedp.Run(tab, chromedp.Evaluate[bool](matches, chromedp.EvalAwaitPromise)) // fails while the page loads
 		return err == nil && ok
 	})
 }

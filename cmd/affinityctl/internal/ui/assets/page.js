@@ -54,6 +54,20 @@ const showData = ({at, age}) => {
 const retryMillis = 5000;
 const silenceMillis = 20000; // four missed heartbeats
 
+const notResponding = "affinityctl is not responding.";
+
+// readError returns the message of a response that has failed.
+const readError = async response => {
+  const hasMessage = response.headers.get("Content-Type")?.startsWith("text/plain");
+  return hasMessage ? (await response.text()).trim() : `The request ended with status ${response.status}.`;
+};
+
+// readRefusal returns why the stream is refused, which an EventSource does not reveal. After a restart of affinityctl,
+// the token has changed, or the manifest is no longer stored.
+const readRefusal = () => fetch(location.href, {headers: {Accept: "text/event-stream"}, signal: AbortSignal.timeout(retryMillis)})
+  .then(response => response.ok ? notResponding : readError(response))
+  .catch(() => notResponding);
+
 // listen streams updates while the page is visible. A browser allows six connections per host, so
 // background tabs and pages in the back/forward cache must not keep one open.
 let events, timer, isConnected = false;
@@ -65,11 +79,15 @@ const listen = () => {
   if (document.hidden) return;
 
   // An EventSource notices no connection that hangs, and gives up after an error status of a proxy.
-  const reconnect = () => {
-    events.close();
+  const reconnect = async () => {
+    const failed = events, wasRefused = failed.readyState === EventSource.CLOSED;
+    failed.close();
     clearTimeout(timer);
+    const lost = wasRefused ? await readRefusal() : notResponding;
+    if (events !== failed) return; // the page has connected again meanwhile
+
     timer = setTimeout(listen, retryMillis);
-    failure = {lost: "affinityctl is not responding."};
+    failure = {lost};
     showFreshness();
   };
   const awaitNextEvent = () => {
@@ -126,11 +144,31 @@ if ("retry" in view.dataset) {
 // Only the filters of lists apply on change. A prediction waits until its form is complete.
 document.querySelectorAll(".head .filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));
 
-// After Back, a browser restores what the user entered last, although that filter belongs to the page that followed. It
-// does so after pageshow, so the reset needs a timer. A manifest is kept, because it may be unfinished.
+// resetForm restores the values that belong to the page's result. A manifest is kept, because it may be unfinished.
+const resetForm = form => {
+  const manifest = form.querySelector("textarea"), text = manifest?.value;
+  form.reset();
+  if (manifest) manifest.value = text;
+};
+
+// After Back, a browser restores what the user entered last, although that belongs to the page that followed. It does
+// so after pageshow, so the reset needs a timer.
 window.addEventListener("pageshow", ({persisted}) => {
   const isRevisited = persisted || performance.getEntriesByType("navigation")[0]?.type !== "navigate";
-  if (isRevisited) setTimeout(() => document.querySelectorAll("main form:not(:has(textarea))").forEach(form => form.reset()));
+  if (isRevisited) setTimeout(() => document.querySelectorAll("main form").forEach(resetForm));
+});
+
+// If a POST loads an error page, the browser saves its body, with the manifest, in the user's profile. So the script
+// sends the form, and then loads the page of the result. After an error, the form stays as it is.
+document.getElementById("manifest-form")?.addEventListener("submit", async event => {
+  event.preventDefault();
+  const form = event.target, body = new URLSearchParams(new FormData(form, event.submitter));
+  const response = await fetch(form.action, {method: "POST", body, headers: {Accept: "text/uri-list"}}).catch(() => null);
+  if (response?.status === 201) return location.assign(response.headers.get("Location"));
+
+  const error = document.getElementById("unsent");
+  error.textContent = `The form was not sent: ${response ? await readError(response) : notResponding}`;
+  error.hidden = false;
 });
 
 document.querySelectorAll("input[data-into]").forEach(each => each.addEventListener("change", async () => {
