@@ -15,7 +15,7 @@ const (
 
 func TestImpact_AnswersWhatWasEntered(t *testing.T) {
 	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
-	tab := openTab(t, screens[0], "status of 400")
+	tab := openTab(t, screens[0], "status of 400", "status of 404") // for invalid input, and for the missing node
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/?namespace=analytics"))
 	follow(t, tab, `nav a[href*="/impact"]`)
 	if left := valueOf(t, tab, "#manifest-form [name=namespace]"); left != "" {
