@@ -19,6 +19,8 @@ type Conclusion struct {
 	ByPolicy bool `json:"byPolicy"`
 	// Observed is true if Pods are Pending now. Otherwise the Result is a prediction about new Pods.
 	Observed bool `json:"observed,omitempty"`
+	// Finished is true for a Job that has no finding because it creates no more Pods. Its Result is Runs.
+	Finished bool `json:"finished,omitempty"`
 	// Pods counts the existing Pods that find no node, or whose replacements would find none.
 	Pods int `json:"-"`
 	// Err is the failed read that makes the Result unknown, if that is the cause.

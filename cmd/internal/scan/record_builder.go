@@ -69,7 +69,8 @@ func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
 
 	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
 	// finding runs.
-	conclusion := Conclusion{Result: diagnose.ResultRuns}
+	isFinished := len(w.Items) == 1 && w.Items[0].IsFinished() // a Job's template, and no Pod
+	conclusion := Conclusion{Result: diagnose.ResultRuns, Finished: isFinished}
 	if decided := summary.Conclusion; decided.Finding != nil {
 		conclusion = newConclusion(decided.Finding, results.advice.OnConclusion(results.diagnosis, w))
 		conclusion.Severity = decided.Severity

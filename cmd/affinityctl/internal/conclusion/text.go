@@ -36,6 +36,9 @@ func Phrase(c scan.Conclusion) string { return phraseFor(c, "new Pods") }
 
 // phraseFor is like Phrase, with other words for the affected Pods, such as "2 of 3 Pods".
 func phraseFor(c scan.Conclusion, pods string) string {
+	if c.Finished {
+		return "it has finished, and creates no more Pods"
+	}
 	text := strings.Replace(rowOf(c).phrase, "{pods}", pods, 1)
 	if c.Reason == "" || IsUnverified(c) {
 		return text
@@ -231,6 +234,9 @@ func VerdictLabel(kind review.Kind) output.Label {
 
 // Label returns the Phrase of a conclusion with its severity.
 func Label(c scan.Conclusion) output.Label {
+	if c.Finished { // nothing shows that its Pods would run
+		return output.Label{Severity: output.Harmless, Text: Phrase(c)}
+	}
 	return output.Label{Severity: SeverityOf(c), Text: Phrase(c)}
 }
 

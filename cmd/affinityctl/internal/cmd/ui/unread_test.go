@@ -132,7 +132,7 @@ status: {succeeded: 1, conditions: [{type: Complete, status: "True"}]}`
 	at, _ := startUI(t, viewerFlags(t, deployedElsewhere+finishedJob)...)
 
 	for path, want := range map[string]string{
-		"/applications": "migrate Job 0 NoPods Unknown unknown",
+		"/applications": "migrate Job 0 NoPods it has finished, and creates no more Pods Unknown unknown",
 		"/classes/dc1":  "Workloads in this class None found in what could be read.",
 	} {
 		if page := fetchView(t, at, path); !strings.Contains(wordsOf(page), want) || strings.Contains(page, `kept"`) {
