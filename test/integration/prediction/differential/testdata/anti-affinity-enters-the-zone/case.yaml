@@ -1,0 +1,3 @@
+recommendedValues: true
+score: a breaking change fails
+reported: [shop/web]
