@@ -67,9 +67,10 @@ func newScan(results *stageResults) *Scan {
 func newRecord(results *stageResults, w *admit.Workload) *WorkloadRecord {
 	summary := results.diagnosis.Summaries[w]
 
+	isFinished := !w.HasPods() && len(w.Templates()) == 1 && w.Templates()[0].IsFinished()
+
 	// The conclusion comes from the one finding that the diagnose stage has chosen as decisive. A workload without such a
 	// finding runs.
-	isFinished := len(w.Items) == 1 && w.Items[0].IsFinished() // a Job's template, and no Pod
 	conclusion := Conclusion{Result: diagnose.ResultRuns, Finished: isFinished}
 	if decided := summary.Conclusion; decided.Finding != nil {
 		conclusion = newConclusion(decided.Finding, results.advice.OnConclusion(results.diagnosis, w))
