@@ -3,7 +3,7 @@ release: {name: affinity-webhook, namespace: affinity-system}
 templates:
   - server/deployment.yaml
 tests:
-  - it: stops the recommended installation
+  - it: stops the default installation
     kubernetesProvider:
       scheme: &scheme
         apps/v1/Deployment: {gvr: {group: apps, version: v1, resource: deployments}, namespaced: true}

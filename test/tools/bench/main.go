@@ -25,7 +25,7 @@ type options struct {
 func main() {
 	o := options{}
 	flag.BoolVar(&o.create, "create", false, "measure the time that the API server takes to create a Pod")
-	flag.BoolVar(&o.profile, "profile", false, "measure only the last part of -create, which compares the recommended profile with a labelled namespace")
+	flag.BoolVar(&o.profile, "profile", false, "measure only the last part of -create, which compares the default installation with a labelled namespace")
 	flag.IntVar(&o.pods, "pods", 300, "with -create or -profile: number of Pods for each setup and cluster size")
 	flag.BoolVar(&o.scale, "scale", false, "measure the server's startup, status, audit and adopt in a small and a large cluster")
 	flag.IntVar(&o.nodes, "nodes", 1000, "with -scale: number of nodes in the large cluster; 100 or less skips it")

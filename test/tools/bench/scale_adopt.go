@@ -37,7 +37,7 @@ func (c *scaleCluster) measureAdoption(ctx context.Context, ctl string, runs int
 	})
 }
 
-// measureUninstall uninstalls the server, because only then does adopt undo a namespace of the recommended installation.
+// measureUninstall uninstalls the server, because only then does adopt undo a namespace of the default installation.
 func (c *scaleCluster) measureUninstall(ctx context.Context, ctl string, runs int) error {
 	status, err := c.measureStatus(ctx, ctl, runs)
 	if err != nil {

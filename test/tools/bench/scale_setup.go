@@ -70,7 +70,7 @@ func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scale
 		}
 	}
 	c := &scaleCluster{platform: p}
-	return c, c.install(ctx, platform.Recommended())
+	return c, c.install(ctx, platform.DefaultInstallation())
 }
 
 // install is like platform.Install, but keeps the server's process, so that it can restart with another environment.

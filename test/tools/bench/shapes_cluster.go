@@ -34,8 +34,8 @@ const (
 	agentNamespace = "agents"
 	rootTenant     = "tenant-root"
 
-	// recommendedSettings is what the server publishes with the chart's default values.
-	recommendedSettings = `{"namespace":"affinity-system","name":"affinity-webhook","tenantSource":"tenants",
+	// defaultSettings is what the server publishes with the chart's default values.
+	defaultSettings = `{"namespace":"affinity-system","name":"affinity-webhook","tenantSource":"tenants",
 "platform":{"mode":"deny","inject":true,"allMode":"warn"},"reservedNodes":{"mode":"deny"},
 "excludedNamespaces":["affinity-system","kube-system"],"unsatisfiableRequire":"Deny"}`
 )
@@ -128,7 +128,7 @@ func (c *shapedCluster) addSettings() {
 	if c.tenants {
 		c.add(&corev1.Namespace{ObjectMeta: named("", rootTenant)})
 	}
-	c.add(&corev1.ConfigMap{ObjectMeta: named(metav1.NamespacePublic, "affinity-webhook-settings"), Data: map[string]string{"settings.json": recommendedSettings}})
+	c.add(&corev1.ConfigMap{ObjectMeta: named(metav1.NamespacePublic, "affinity-webhook-settings"), Data: map[string]string{"settings.json": defaultSettings}})
 	for _, value := range priorities {
 		c.add(&schedulingv1.PriorityClass{ObjectMeta: named("", priorityName(value)), Value: value})
 	}

@@ -11,7 +11,7 @@ func longTour() tour {
 }
 
 const longSuggestions = `
-Without -values, this tour lacks the recommended chart values, so it governs
+Without -values, this tour lacks the default chart values, so it governs
 only labelled namespaces. The short tour has those values.
 
 Three things to try in test/tools/demo/manifests:

@@ -43,5 +43,5 @@ func chooseTour(name, valuesFile string) (tour, error) {
 
 // emptyTour has the server and the nodes of the short tour, but no classes or workloads.
 func emptyTour() tour {
-	return tour{nodes: shortTour().nodes, installation: platform.Recommended()}
+	return tour{nodes: shortTour().nodes, installation: platform.DefaultInstallation()}
 }

@@ -33,7 +33,7 @@ func TestImpact_BreakingChangeIsNotSafeWhileIdle(t *testing.T) {
 		isDelete := rng.IntN(8) == 0 && !strings.Contains(change, "kind: Namespace")
 		args := []string{"impact", "-f", clitest.WriteFile(t, change), "--snapshot", "-", fmt.Sprint("--delete=", isDelete)}
 
-		idle := "---\n" + strings.Join(append(cluster, recommendedSettings, systemPod), "\n---\n")
+		idle := "---\n" + strings.Join(append(cluster, defaultSettings, systemPod), "\n---\n")
 		_, report, _ := clitest.Invoke(t, idle, args...)
 		isSafe := strings.HasPrefix(report, "The change is safe")
 		if isSafe {

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-const recommendedSettings = `{apiVersion: v1, kind: ConfigMap, metadata: {name: affinity-webhook-settings, namespace: kube-public}, data: {settings.json:
+const defaultSettings = `{apiVersion: v1, kind: ConfigMap, metadata: {name: affinity-webhook-settings, namespace: kube-public}, data: {settings.json:
   '{"namespace": "affinity-system", "name": "affinity-webhook", "tenantSource": "tenants", "unsatisfiableRequire": "Deny", "waitForServer": true,
   "platform": {"mode": "deny", "inject": true, "allMode": "warn"}, "reservedNodes": {"mode": "deny"}}'}}`
 
@@ -38,7 +38,7 @@ func generateChange(t *testing.T, rng *rand.Rand) *proposedChange {
 	}
 	snapshot := strings.Join([]string{generateSnapshot(rng), class("pool", "dc4"), node("n4", "dc4"), namespace("idle")}, separator)
 	snapshot = strings.ReplaceAll(snapshot, "{app: db}, ownerReferences", "{app: db, controller-revision-hash: first}, ownerReferences")
-	snapshot += pick(rng, "", separator+recommendedSettings)
+	snapshot += pick(rng, "", separator+defaultSettings)
 
 	zone := pick(rng, "dc1", "dc2", "dc3", "dc4")
 	edits := []string{class("pool", "dc4"), class(pick(rng, "dc1", "dc2"), zone), node("n4", "dc4"), node(pick(rng, "n1", "n2", "n3"), zone)}

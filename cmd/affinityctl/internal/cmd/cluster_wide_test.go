@@ -80,12 +80,12 @@ affinity.cozystack.io/injected: '{"classes":["gpu"],"sources":{"gpu":"annotation
 	}
 }
 
-// recommendedCluster returns a cluster with the recommended settings, whose node n3 is reserved for others than shop.
-func recommendedCluster(t *testing.T, objects ...string) string {
+// defaultCluster returns a cluster with the default settings, whose node n3 is reserved for others than shop.
+func defaultCluster(t *testing.T, objects ...string) string {
 	t.Helper()
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {pool: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}"
 	class := clitest.Class("gpu", "nodeSelector: {pool: gpu}, tolerations: [{key: gpu}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
-	objects = append(objects, node, class, clitest.SettingsConfigMap(t, clitest.RecommendedSettings()))
+	objects = append(objects, node, class, clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings()))
 
 	const readyNode = `kind: Node, status: {allocatable: {pods: "10"}, conditions: [{type: Ready, status: "True"}]},`
 	return strings.ReplaceAll(clitest.TwoZones("", "", objects...), "kind: Node,", readyNode)
@@ -98,7 +98,7 @@ nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n
 func TestAudit_TreatsNodeAgentsAsTheServerDoes(t *testing.T) {
 	t.Parallel()
 	const spec = "containers: [{name: c, image: i}], tolerations: [{operator: Exists}], volumes: [{name: logs, hostPath: {path: /var/log}}]"
-	cluster := recommendedCluster(t,
+	cluster := defaultCluster(t,
 		clitest.Object("apps/v1", "DaemonSet", "logs", "", "spec: {selector: {matchLabels: {app: logs}}, template: {metadata: {labels: {app: logs}}, spec: {"+spec+"}}}"),
 		clitest.Object("v1", "Pod", "logs-a", "ownerReferences: [{apiVersion: apps/v1, kind: DaemonSet, name: logs, uid: logs, controller: true}]", "spec: {"+onReservedNode+", "+spec+"}"))
 
@@ -138,7 +138,7 @@ func TestStatus_AcceptsExemptionOfHelper(t *testing.T) {
 	} {
 		exemption := `{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: helpers},
 spec: {usernames: ["system:serviceaccount:shop:storage"], reason: mounts volumes, ` + tc.scope + "}}"
-		cluster := recommendedCluster(t, exemption, clitest.Object("v1", "ConfigMap", "volume", "", "data: {}"), clitest.Object("v1", "Pod", "mount", tc.pod, spec))
+		cluster := defaultCluster(t, exemption, clitest.Object("v1", "ConfigMap", "volume", "", "data: {}"), clitest.Object("v1", "Pod", "mount", tc.pod, spec))
 
 		if code, out, errs := clitest.Invoke(t, cluster, "status", "--snapshot", "-"); code != tc.code || !strings.Contains(out, tc.want) {
 			t.Errorf("status of %+v: got exit status %d:\n%s%s", tc, code, out, errs)

@@ -57,7 +57,7 @@ func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 func TestExportVAP_UsesPublishedDeliveries(t *testing.T) {
 	t.Parallel()
 	for form, want := range map[delivery.Form]string{delivery.Scheduling: "  shop: zone=dc1\n", delivery.Pod: "Not bound: shop"} {
-		published := clitest.DefaultSettings()
+		published := clitest.LabelledOnlySettings()
 		published.Delivery.Deliveries = []delivery.ForChart{{Chart: "app", Delivery: delivery.Delivery{Form: form}}}
 		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready)))
 		cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))

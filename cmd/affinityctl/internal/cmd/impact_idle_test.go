@@ -24,7 +24,7 @@ func idleKey(object map[string]any) string {
 	return fmt.Sprint(object["kind"], "/", object["metadata"].(map[string]any)["name"])
 }
 
-// readIdleCluster returns a cluster with the recommended settings, in which no Pod uses a class.
+// readIdleCluster returns a cluster with the default settings, in which no Pod uses a class.
 func readIdleCluster(t *testing.T) idleObjects {
 	var list []map[string]any
 	objects.Must(t, json.Unmarshal([]byte(clitest.ReadSnapshot(t, "testdata/idle/cluster.json")), &list))

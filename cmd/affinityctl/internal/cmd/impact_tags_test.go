@@ -42,7 +42,7 @@ func TestImpact_RemovesARequiredTag(t *testing.T) {
 		"another workload has the tag": {world + running("replica", tagged), []string{untagged}, 0},
 		"a new workload has the tag":   {world, []string{untagged, deployment("next", tagged, "new")}, 0},
 	} {
-		code, report := impactAsRecommended(t, tt.world, tt.change...)
+		code, report := impactWithDefaults(t, tt.world, tt.change...)
 		if code != tt.code || strings.Contains(report, "shop/client: new Pods would") != (tt.code == 1) || strings.Contains(report, "add capacity") {
 			t.Errorf("%s: impact exits with %d: %s", name, code, report)
 		}

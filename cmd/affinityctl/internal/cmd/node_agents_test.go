@@ -38,7 +38,7 @@ func agentDaemonSet(metadata, annotations, spec string) string {
 func TestNodeAgent_ReportsSayWhenItsWriterMatters(t *testing.T) {
 	t.Parallel()
 	const everywhere = "hostNetwork: true, tolerations: [{operator: Exists}]"
-	published := clitest.RecommendedSettings()
+	published := clitest.DefaultInstallationSettings()
 	published.ChecksNodeAgents = false
 	beforeUpgrade := agentCluster + "---\n" + clitest.SettingsConfigMap(t, published) + "\n"
 	published.ChecksNodeAgents = true
@@ -86,7 +86,7 @@ func TestNodeAgent_ReportsSayWhenItsWriterMatters(t *testing.T) {
 
 func TestNodeAgent_TeamsDaemonSetIsDeniedOnReservedNodes(t *testing.T) {
 	t.Parallel()
-	snapshot := clitest.WriteFile(t, agentCluster+"---\n"+clitest.SettingsConfigMap(t, clitest.RecommendedSettings())+"\n")
+	snapshot := clitest.WriteFile(t, agentCluster+"---\n"+clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings())+"\n")
 	manifest := agentDaemonSet("namespace: guest", `affinity.cozystack.io/node-agent: "false"`, "hostNetwork: true, tolerations: [{operator: Exists}], nodeSelector: {pool: gpu}")
 	for _, args := range [][]string{{"impact", "--snapshot", snapshot}, {"why", "--snapshot", snapshot}, {"check", "--classes", snapshot}} {
 		if code, stdout, _ := clitest.Invoke(t, manifest, append(args, "-f", "-")...); code != 1 || !strings.Contains(stdout, "reserved for other namespaces") {
@@ -105,7 +105,7 @@ func TestStatus_ListsEveryFindingBeforeTheUpgrade(t *testing.T) {
 	}
 
 	for isUpgraded, omits := range map[bool]bool{false: false, true: true} {
-		published := clitest.RecommendedSettings()
+		published := clitest.DefaultInstallationSettings()
 		published.ChecksNodeAgents = isUpgraded
 		_, stdout, _ := clitest.Invoke(t, cluster.String()+"---\n"+clitest.SettingsConfigMap(t, published), "status", "--snapshot", "-")
 		if strings.Contains(stdout, "more about workloads") != omits {

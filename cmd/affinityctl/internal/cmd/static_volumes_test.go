@@ -24,7 +24,7 @@ func TestWhy_StaticVolumesOutsideTheDefault(t *testing.T) {
 		clitest.Object("apps/v1", "StatefulSet", "db", "", `spec: {replicas: 1, selector: {matchLabels: {app: db}},
   template: {metadata: {labels: {app: db}}, spec: {containers: [{name: c, image: db}]}},
   volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: local, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}`),
-		clitest.SettingsConfigMap(t, clitest.RecommendedSettings()),
+		clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings()),
 	}, "\n---\n")
 
 	const storageClass = `{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "local"},

@@ -27,7 +27,7 @@ var skipsWholeGroups = settings.Resources{"operator.victoriametrics.com": {"*"},
 // ownersCluster returns a cluster whose server may read no custom resource. Its class pool has the node p1.
 func ownersCluster(t *testing.T, unchecked settings.Resources, objects ...string) *apiserver.Server {
 	t.Helper()
-	published := clitest.SettingsConfigMap(t, clitest.RecommendedSettings())
+	published := clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings())
 	if unchecked != nil {
 		text, err := json.Marshal(unchecked)
 		if err != nil {

@@ -158,7 +158,7 @@ func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 	}
 }
 
-func TestServerRules_HintNamesFlagOfRecommendedInstallation(t *testing.T) {
+func TestServerRules_HintNamesFlagOfDefaultInstallation(t *testing.T) {
 	t.Parallel()
 	clitest.AssumeLabelledOnly(t)
 	snapshot := clitest.TwoZones("", "", clitest.StatefulSet("", "", "", "n1"),

@@ -96,7 +96,7 @@ func TestOwnerKinds_FirstFixIsThePermission(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			published := clitest.RecommendedSettings()
+			published := clitest.DefaultInstallationSettings()
 			published.Platform.AllMode = policy.Standard
 			cluster := apiserver.New(t, clitest.SettingsConfigMap(t, published))
 			cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("example.org/v1", "Ledger"), Resource: "ledgers"})

@@ -19,7 +19,7 @@ import (
 // The edit falls between the mutation and the validation of a Pod. kubectl and the ReplicaSet controller must send the
 // Pod again without reporting an error.
 func TestClassEdit_DeniesNoValidPod(t *testing.T) {
-	c := startWith(t, platform.Recommended())
+	c := startWith(t, platform.DefaultInstallation())
 	edits := c.startEditingWebhook(t)
 
 	for mode, labels := range map[string]string{

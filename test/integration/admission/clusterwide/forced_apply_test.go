@@ -11,7 +11,7 @@ import (
 // The program forceapply uses Flux's real ssa package.
 func TestFlux_ForcedApplyDeletesNothingThatWeReject(t *testing.T) {
 	const identity = "kubectl get -f - -o jsonpath={.metadata.uid}{.metadata.deletionTimestamp}"
-	c := startWith(t, platform.Recommended())
+	c := startWith(t, platform.DefaultInstallation())
 	c.createNamespace(t, "apps", "labels: {affinity.cozystack.io/enforce: deny}")
 
 	shop := func(mode, allowed, defaultClass string) string {

@@ -18,8 +18,8 @@ import (
 )
 
 // Each namespace has the name of its mode.
-func TestModes_RecommendedInstallation(t *testing.T) {
-	c := startWith(t, platform.Recommended())
+func TestModes_DefaultInstallation(t *testing.T) {
+	c := startWith(t, platform.DefaultInstallation())
 	c.createNamespace(t, "standard", "")
 	for _, mode := range []string{"warn", "audit", "deny"} {
 		c.createNamespace(t, mode, "labels: {affinity.cozystack.io/enforce: "+mode+"}")

@@ -9,7 +9,7 @@ import (
 )
 
 func TestPools_SharedTaintAndSelfService(t *testing.T) {
-	c := startWith(t, platform.Recommended())
+	c := startWith(t, platform.DefaultInstallation())
 	open := node("open", "gpu")
 	open.Labels = map[string]string{"model": "small"}
 	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{open}))

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-func TestProviderNamespaces_RecommendedInstallation(t *testing.T) {
+func TestProviderNamespaces_DefaultInstallation(t *testing.T) {
 	c := startWith(t, platform.Options{
 		ChartDefaults: true,
 		Values:        []string{"excludedNamespaces={excluded}", "namespaceLabels.users={system:serviceaccount:storage:provisioner}"},

@@ -9,7 +9,7 @@ import (
 // Package decide tests each row of the rule. This test checks that an installation without values applies it, and
 // that every tool reports the same result.
 func TestStandardMode_NamedClassIsBinding(t *testing.T) {
-	c := startWith(t, platform.Recommended())
+	c := startWith(t, platform.DefaultInstallation())
 	c.createNamespace(t, "team", "")
 	c.await(t, 0, "^standard$", "", "kubectl get namespaceaffinity namespace -n team -o jsonpath={.status.mode}")
 

@@ -41,7 +41,7 @@ func TestWait_SkippedNamespaceGetsItsPods(t *testing.T) {
 		mutating = "webhook/mutating.yaml"
 		onSpare  = "nodeSelector: {pool: spare}"
 	)
-	c := startWith(t, platform.Recommended())
+	c := startWith(t, platform.DefaultInstallation())
 	c.createNamespace(t, "guest", "")
 	skipped := map[string]string{
 		"all-entries": "labels: {control-plane: manager}", "pod-entries": "labels: {managed: provider}", "provider-old": "", "provider-protected": "",

@@ -1,5 +1,5 @@
 // Package inject_test checks, with the real controllers and scheduler and without Flux, where Pods
-// land when their class is injected in the recommended installation. KWOK stands in for the kubelets,
+// land when their class is injected in the default installation. KWOK stands in for the kubelets,
 // and pgop for a database operator.
 package inject_test
 
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) { harness.Main(m, &cp, controlplane.Options{}, setUp
 // setUp builds a cluster in which the scheduler alone would not produce the expected placements:
 // dc1 has one small node, and zone z1 has most of the region's nodes.
 func setUp(ctx context.Context) (err error) {
-	if installed, err = platform.Install(ctx, cp, platform.Recommended()); err != nil {
+	if installed, err = platform.Install(ctx, cp, platform.DefaultInstallation()); err != nil {
 		return err
 	}
 	small := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4")}

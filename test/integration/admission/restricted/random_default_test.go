@@ -15,14 +15,14 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// With the recommended installation, a Pod may only prefer the cluster's default or opt out of it, and a toleration gets
+// With the default installation, a Pod may only prefer the cluster's default or opt out of it, and a toleration gets
 // an exclusion instead of a denial. None of these may take a Pod out of the allowed nodes or onto the reserved node.
 func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	sharedPlane, sharedEnv := cp, env
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
 	cp = controlplane.ForTest(t, clusterOptions)
 	var err error
-	env, err = platform.Install(t.Context(), cp, platform.Recommended())
+	env, err = platform.Install(t.Context(), cp, platform.DefaultInstallation())
 	objects.Must(t, err)
 	objects.Must(t, createPolicyAndNodes(t.Context()))
 	reserveNode(t, "preview-*", "dc1-listed", "dc1-restricted-listed", "tolerant-listed", "tolerant-restricted-listed")

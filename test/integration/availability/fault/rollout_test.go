@@ -202,7 +202,7 @@ func currentVersion(t *testing.T) *version {
 	objects.Must(t, err)
 	objects.Must(t, os.Symlink(program, filepath.Join(v.root, platform.Server)))
 
-	v.objects, err = platform.Recommended().Render(t.Context())
+	v.objects, err = platform.DefaultInstallation().Render(t.Context())
 	objects.Must(t, err)
 	return v
 }

@@ -37,7 +37,7 @@ func startCluster(t *testing.T, seed uint64) *cluster {
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	})
 
-	options := platform.Recommended()
+	options := platform.DefaultInstallation()
 	installed, err := platform.Install(t.Context(), cp, options)
 	objects.Must(t, err)
 	c := &cluster{Platform: installed, replicas: []*replica{newReplica(t, platform.Server, installed)}}

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// These problems start or end in an ungoverned namespace, which the recommended installation does not have.
+// These problems start or end in an ungoverned namespace, which the default installation does not have.
 func TestAdvice_WithChartDefaults(t *testing.T) {
 	useChartDefaults(t)
 	t.Run("adoption of a shared pool", checkAdoptionOfSharedPool)

@@ -1,4 +1,4 @@
-// Package advice_test produces each kind of problem in the recommended installation, and follows the first fix
+// Package advice_test produces each kind of problem in the default installation, and follows the first fix
 // that is reported for it. KWOK stands in for the kubelets. Flux, Helm, Argo CD and Kueue do not run:
 // their objects have the labels and annotations that those tools set.
 package advice_test
@@ -83,7 +83,7 @@ const userRole = `
 
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "6") // the cases mostly wait; the command line overrides this
-	harness.Main(m, &cp, controlplane.Options{}, func(ctx context.Context) error { return setUp(ctx, platform.Recommended()) })
+	harness.Main(m, &cp, controlplane.Options{}, func(ctx context.Context) error { return setUp(ctx, platform.DefaultInstallation()) })
 }
 
 func setUp(ctx context.Context, options platform.Options) (err error) {

@@ -21,8 +21,8 @@ import (
 
 const (
 	quickstartPage = "docs/quickstart.md"
-	// recommendedInstallation is the link with which a guide refers to the quickstart's install command.
-	recommendedInstallation = "[the recommended installation](../quickstart.md#1-install)"
+	// defaultInstallation is the link with which a guide refers to the quickstart's install command.
+	defaultInstallation = "[the default installation](../quickstart.md#1-install)"
 )
 
 var installCommand = regexp.MustCompile(`(?m)^make install(?: HELM_FLAGS='([^']*)')?$`)
@@ -40,7 +40,7 @@ func installFromPage(t *testing.T, cp *controlplane.ControlPlane, page string) *
 	if len(commands) != 1 {
 		t.Fatalf("%s has %d install commands, want 1", page, len(commands))
 	}
-	options := withHelmFlags(t, platform.Recommended(), strings.Fields(commands[0][1]), "")
+	options := withHelmFlags(t, platform.DefaultInstallation(), strings.Fields(commands[0][1]), "")
 	installed, err := platform.Install(t.Context(), cp, options)
 	if err != nil {
 		t.Fatal(err)
@@ -48,11 +48,11 @@ func installFromPage(t *testing.T, cp *controlplane.ControlPlane, page string) *
 	return &installation{installed, options}
 }
 
-// requireRecommendedInstallation fails unless a guide tells its reader to install as the quickstart does.
-func requireRecommendedInstallation(t *testing.T, page string) {
+// requireDefaultInstallation fails unless a guide tells its reader to install as the quickstart does.
+func requireDefaultInstallation(t *testing.T, page string) {
 	t.Helper()
-	if !strings.Contains(readPage(t, page), recommendedInstallation) {
-		t.Fatalf("%s is tested on the quickstart's installation, but lacks the link %s", page, recommendedInstallation)
+	if !strings.Contains(readPage(t, page), defaultInstallation) {
+		t.Fatalf("%s is tested on the quickstart's installation, but lacks the link %s", page, defaultInstallation)
 	}
 }
 

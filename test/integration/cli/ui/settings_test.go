@@ -12,7 +12,7 @@ import (
 )
 
 func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
-	p := startRecommendedCluster(t)
+	p := startDefaultCluster(t)
 	kubeconfig := p.ControlPlane.Kubeconfig()
 	at := startUI(t, "--kubeconfig", kubeconfig)
 	tab := openTab(t, screens[0])
@@ -32,7 +32,7 @@ func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
 	do(t, tab, chromedp.Navigate(base+workload))
 	awaitLive(t, tab, denied)
 
-	lenient := platform.Recommended()
+	lenient := platform.DefaultInstallation()
 	lenient.Values = []string{"platformNamespaces.mode=warn", "reservedNodes.mode=warn"}
 	objects.Must(t, p.Upgrade(t.Context(), lenient))
 	awaitLive(t, tab, "Warned")

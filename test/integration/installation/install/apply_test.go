@@ -117,7 +117,7 @@ func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
 		t.Run(way, func(t *testing.T) {
 			s := newSyncer(t)
-			s.sync(t, way, recommendedValues, optionalObjects)
+			s.sync(t, way, defaultValues, optionalObjects)
 			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}

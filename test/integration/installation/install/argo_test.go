@@ -22,8 +22,8 @@ import (
 // the other. In a wave it prunes first, applies roles and workloads next, and then webhook configurations and custom
 // resources by name.
 
-// recommendedValues restores the defaults that platform.Rendered turns off.
-const recommendedValues = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
+// defaultValues restores the defaults that platform.Rendered turns off.
+const defaultValues = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
 
 func syncWave(t *testing.T, object *unstructured.Unstructured) int {
 	t.Helper()
@@ -110,7 +110,7 @@ func TestArgo_RolePrecedesWebhooks(t *testing.T) {
 func TestArgo_EarlyWaveAllowsAFirstInstallation(t *testing.T) {
 	s := newSyncer(t)
 	s.user.createEventually(podstream.Manifests)
-	rendered, err := platform.Rendered(t.Context(), []string{recommendedValues, "platformNamespaces.mode=deny,crds.install=false", s.certificate})
+	rendered, err := platform.Rendered(t.Context(), []string{defaultValues, "platformNamespaces.mode=deny,crds.install=false", s.certificate})
 	objects.Must(t, err)
 
 	early := slices.DeleteFunc(slices.Clone(rendered), func(o *unstructured.Unstructured) bool { return syncWave(t, o) >= 0 })

@@ -20,7 +20,7 @@ import (
 // previousChart is release 0.16.0.
 const previousChart = "testdata/affinity-webhook-8886135e.tgz"
 
-// Only the recommended values govern this namespace.
+// Only the default values govern this namespace.
 const unlabelledNamespace = `
 apiVersion: v1
 kind: Namespace
@@ -37,7 +37,7 @@ func defaultProbes() []podstream.Probe {
 }
 
 // The server is the current program throughout. make test-upgrade runs the released one.
-func TestLifecycle_RecommendedInstallation(t *testing.T) {
+func TestLifecycle_DefaultInstallation(t *testing.T) {
 	u := newInstaller(t)
 	u.install(previousChart, helmProvider)
 	finishRollout(t)

@@ -47,7 +47,7 @@ func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
 	world, err := platform.Prepare(t.Context(), cp)
 	objects.Must(t, err)
-	rendered, err := platform.Recommended().Render(t.Context(), "rbac/*", "policy/*")
+	rendered, err := platform.DefaultInstallation().Render(t.Context(), "rbac/*", "policy/*")
 	objects.Must(t, err)
 	objects.Must(t, world.Apply(t.Context(), rendered...))
 

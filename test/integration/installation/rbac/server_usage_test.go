@@ -46,7 +46,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}, Audit: true,
 	})
-	options := platform.Recommended()
+	options := platform.DefaultInstallation()
 	options.Env = []string{disableWatchList}
 	world, err := platform.Install(t.Context(), cp, options)
 	if err != nil {

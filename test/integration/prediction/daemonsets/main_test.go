@@ -1,5 +1,5 @@
 // Package daemonsets_test compares the predictions for DaemonSets with what their real controller does, in the
-// recommended installation. KWOK stands in for the kubelets.
+// default installation. KWOK stands in for the kubelets.
 package daemonsets_test
 
 import (
@@ -30,7 +30,7 @@ func setUp(ctx context.Context) (err error) {
 	if _, err := run(ctx, "", "kubectl", "create", "-f", "testdata/beat-crd.yaml"); err != nil {
 		return err
 	}
-	if installed, err = platform.Install(ctx, cp, platform.Recommended()); err != nil {
+	if installed, err = platform.Install(ctx, cp, platform.DefaultInstallation()); err != nil {
 		return err
 	}
 

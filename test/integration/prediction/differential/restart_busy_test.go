@@ -116,7 +116,7 @@ func (g generator) busyScenario(t *testing.T, change busyChange) *scenario {
 	b := &scenarioBuilder{generator: g, t: t, scenario: &scenario{
 		name: change.name, dropsBroken: true, apply: serverSideApply,
 		namespaces: []string{"shop", "search", "media", "tools"},
-		settings:   &settingsChange{before: recommendedSettings, after: recommendedSettings},
+		settings:   &settingsChange{before: defaultSettings, after: defaultSettings},
 	}}
 	for _, name := range b.namespaces {
 		b.add(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}})

@@ -37,7 +37,7 @@ type clusterSettings struct {
 	reservesNodes bool // reservedNodes, in deny mode
 }
 
-var recommendedSettings = clusterSettings{governsAll: true, reservesNodes: true}
+var defaultSettings = clusterSettings{governsAll: true, reservesNodes: true}
 
 // settingsChange holds the settings before and after the change of a scenario. They may be equal.
 type settingsChange struct {
@@ -66,11 +66,11 @@ const clusterWideWorkloads = 11
 const secondTeam = "another-team"
 
 // clusterWideScenario returns a namespace without our labels, whose workloads ask for different nodes, a second team,
-// and a change to the classes or to the chart's values. A typical scenario ends on the recommended values. Its namespace
+// and a change to the classes or to the chart's values. A typical scenario ends on the default values. Its namespace
 // loses the reserved pool if there is one, and it has a default class when platformNamespaces.all is turned on.
 func (g generator) clusterWideScenario(t *testing.T, name string, kind clusterWideKind, typical bool) *scenario {
 	b := &scenarioBuilder{generator: g, t: t, startsInClass: true, scenario: &scenario{
-		name: name, dropsBroken: true, namespaces: []string{name, secondTeam}, settings: &settingsChange{before: recommendedSettings, after: recommendedSettings},
+		name: name, dropsBroken: true, namespaces: []string{name, secondTeam}, settings: &settingsChange{before: defaultSettings, after: defaultSettings},
 	}}
 	b.apply = pick(g, clientSideApply, serverSideApply)
 	b.editor = pick(g, developer, operator)
@@ -214,7 +214,7 @@ func (b *scenarioBuilder) choosePlacement(meta *metav1.ObjectMeta, spec *corev1.
 	}
 }
 
-// installSettings restarts the server with the recommended values, less the settings that are not wanted, and waits
+// installSettings restarts the server with the default values, less the settings that are not wanted, and waits
 // until it has published them. The namespaces of the probe and of the neighbours are excluded.
 func (c *cluster) installSettings(s *scenario, wanted clusterSettings) {
 	c.t.Helper()

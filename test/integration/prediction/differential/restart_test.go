@@ -234,7 +234,7 @@ func (c *cluster) runScenarios(all []*scenario) {
 
 	var stopped []*stoppedWorkload
 	for _, s := range all {
-		if s.settings != nil && s.settings.after == recommendedSettings && !s.changesNodes() {
+		if s.settings != nil && s.settings.after == defaultSettings && !s.changesNodes() {
 			stopped = append(stopped, c.checkStopped(s, usableBefore)...)
 		}
 		if at := slices.IndexFunc(s.workloads, func(w *restarted) bool { return w.broken != "" }); at >= 0 {

@@ -24,12 +24,12 @@ import (
 
 // writtenCase is the content of a case.yaml, which testdata/README.md describes.
 type writtenCase struct {
-	RecommendedValues bool     `json:"recommendedValues"`
-	TurnsOn           string   `json:"turnsOn"`
-	Prepare           string   `json:"prepare"`
-	Score             string   `json:"score"`
-	Reported          []string `json:"reported"`
-	StallsNext        []string `json:"stallsNext"`
+	DefaultValues bool     `json:"defaultValues"`
+	TurnsOn       string   `json:"turnsOn"`
+	Prepare       string   `json:"prepare"`
+	Score         string   `json:"score"`
+	Reported      []string `json:"reported"`
+	StallsNext    []string `json:"stallsNext"`
 }
 
 // TestRestarts_WrittenCases runs each directory in testdata, or in AFFINITYCLASS_TEST_CASES, on a control
@@ -113,7 +113,7 @@ func readCase(t *testing.T, dir string) (written writtenCase) {
 
 // settingsBefore has the settings before the change, for each value of TurnsOn.
 var settingsBefore = map[string]clusterSettings{
-	"":                       recommendedSettings,
+	"":                       defaultSettings,
 	"reservedNodes":          {governsAll: true},
 	"platformNamespaces.all": {reservesNodes: true},
 }
@@ -121,12 +121,12 @@ var settingsBefore = map[string]clusterSettings{
 func readScenario(t *testing.T, dir string, written writtenCase) *scenario {
 	t.Helper()
 	s := &scenario{name: filepath.Base(dir), apply: serverSideApply, editor: developer, prepare: written.Prepare}
-	if written.RecommendedValues {
+	if written.DefaultValues {
 		before, known := settingsBefore[written.TurnsOn]
 		if !known {
 			t.Fatalf("turnsOn is %q, want reservedNodes or platformNamespaces.all", written.TurnsOn)
 		}
-		s.settings = &settingsChange{before: before, after: recommendedSettings}
+		s.settings = &settingsChange{before: before, after: defaultSettings}
 	}
 	if !s.changesSettings() {
 		change := filepath.Join(dir, "change.yaml")
@@ -136,7 +136,7 @@ func readScenario(t *testing.T, dir string, written writtenCase) *scenario {
 	}
 
 	for _, object := range readObjects(t, filepath.Join(dir, "before.yaml")) {
-		if object.GetKind() == "Namespace" && written.RecommendedValues {
+		if object.GetKind() == "Namespace" && written.DefaultValues {
 			s.namespaces = append(s.namespaces, object.GetName())
 		}
 		if object.GetKind() != "Node" {

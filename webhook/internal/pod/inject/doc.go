@@ -9,7 +9,7 @@
 // Pod's author can write the annotation that records them.
 //
 // Injection is off until an admin turns it on for a namespace or for the cluster, as the
-// recommended installation does, or a user turns it on for one release. It exists for two reasons:
+// default installation does, or a user turns it on for one release. It exists for two reasons:
 //
 //   - Workloads from kubectl, plain Helm or Argo CD have no HelmRelease through which to deliver a
 //     class.

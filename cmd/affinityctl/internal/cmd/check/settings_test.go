@@ -16,11 +16,11 @@ func TestCheck_DefaultsThenExportedSettingsThenFlags(t *testing.T) {
 	classes := clitest.Class("dc1", "nodeSelector: {zone: dc1}") + "\n---\n" +
 		clitest.Class("gpu", "nodeSelector: {pool: gpu}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
 	export := func(edit func(*settings.Settings)) string {
-		published := clitest.RecommendedSettings()
+		published := clitest.DefaultInstallationSettings()
 		edit(published)
 		return clitest.SettingsConfigMap(t, published)
 	}
-	recommended := export(func(*settings.Settings) {})
+	defaults := export(func(*settings.Settings) {})
 	lenient := export(func(s *settings.Settings) { s.Platform.AllMode = policy.Warn })
 	const shop = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, annotations: {affinity.cozystack.io/default-class: dc1}}}"
 	const tenant = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: a, namespace: tenant-root}, spec: {allowedAffinityClasses: [dc1]}}"
@@ -50,7 +50,7 @@ func TestCheck_DefaultsThenExportedSettingsThenFlags(t *testing.T) {
 		"--class alone":                   {input: plain, context: shop, flags: "--class dc1", verdict: "Denied", code: 1},
 		"--class in a labelled namespace": {input: plain, context: strings.Replace(shop, "shop,", "shop, labels: {affinity.cozystack.io/enforce: deny},", 1), flags: "--class dc1", verdict: "Denied", code: 1},
 		"--class with a mode":             {input: plain, flags: "--class dc1 --platform-all=warn", verdict: "Warned"},
-		"--class with exported settings":  {input: plain, context: recommended, flags: "--class dc1", verdict: "Denied", code: 1},
+		"--class with exported settings":  {input: plain, context: defaults, flags: "--class dc1", verdict: "Denied", code: 1},
 		"--class for a node agent":        {input: agent, context: shop, flags: "--class dc1", verdict: "Denied", code: 1},
 		"--class with --inject":           {input: plain, flags: "--class dc1 --inject", verdict: "Allowed"},
 		"--class with --platform-inject":  {input: plain, flags: "--class dc1 --platform-inject", verdict: "Allowed"},
@@ -71,7 +71,7 @@ func TestCheck_DefaultsThenExportedSettingsThenFlags(t *testing.T) {
 }
 
 func TestCheck_ExportedDeliveriesApplyToCharts(t *testing.T) {
-	published := clitest.RecommendedSettings()
+	published := clitest.DefaultInstallationSettings()
 	published.Delivery.Deliveries = []delivery.ForChart{{Chart: "web", Delivery: delivery.Delivery{Form: delivery.PostRenderer}}}
 	files := webChart("web", "1.0.0")
 	files["web/templates/pod.yaml"] = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {template: {spec: {containers: [{name: a, image: a}]}}}}"

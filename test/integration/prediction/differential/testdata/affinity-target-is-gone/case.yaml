@@ -1,4 +1,4 @@
-recommendedValues: true
+defaultValues: true
 turnsOn: reservedNodes
 prepare: delete pod cache -n shop
 reported: [shop/db]

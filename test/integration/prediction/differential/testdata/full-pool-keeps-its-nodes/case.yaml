@@ -1,2 +1,2 @@
-recommendedValues: true
+defaultValues: true
 score: a harmless change passes

@@ -1,3 +1,3 @@
-recommendedValues: true
+defaultValues: true
 score: a breaking change fails
 reported: [shop/db, media/web]

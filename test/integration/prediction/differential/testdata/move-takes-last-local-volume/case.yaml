@@ -1,3 +1,3 @@
-recommendedValues: true
+defaultValues: true
 turnsOn: platformNamespaces.all
 reported: [another-team/db]

@@ -17,9 +17,9 @@ import (
 )
 
 // make pictures runs this test to take the pictures of the manual.
-func TestViews_RecommendedInstallation(t *testing.T) {
-	cp := startRecommendedCluster(t).ControlPlane
-	search, err := os.ReadFile("testdata/recommended/search.yaml")
+func TestViews_DefaultInstallation(t *testing.T) {
+	cp := startDefaultCluster(t).ControlPlane
+	search, err := os.ReadFile("testdata/default-installation/search.yaml")
 	objects.Must(t, err)
 
 	window := screens[0]
@@ -48,11 +48,11 @@ func TestViews_RecommendedInstallation(t *testing.T) {
 	}
 }
 
-// startRecommendedCluster returns a cluster in which one workload still runs on nodes that are now reserved for others.
-func startRecommendedCluster(t *testing.T) *platform.Platform {
+// startDefaultCluster returns a cluster in which one workload still runs on nodes that are now reserved for others.
+func startDefaultCluster(t *testing.T) *platform.Platform {
 	t.Helper()
 	cp := controlplane.ForTest(t, controlplane.Options{})
-	p, err := platform.Install(t.Context(), cp, platform.Recommended())
+	p, err := platform.Install(t.Context(), cp, platform.DefaultInstallation())
 	objects.Must(t, err)
 
 	var nodes []controlplane.NodeSpec
@@ -72,9 +72,9 @@ func startRecommendedCluster(t *testing.T) *platform.Platform {
 	}
 	objects.Must(t, cp.AddNodes(t.Context(), nodes))
 
-	shell(t, cp, "kubectl apply -f testdata/recommended/policy.yaml")
-	shell(t, cp, "kubectl apply -f testdata/recommended/workloads.yaml")
-	shell(t, cp, "kubectl rollout status -f testdata/recommended/workloads.yaml --timeout=2m")
+	shell(t, cp, "kubectl apply -f testdata/default-installation/policy.yaml")
+	shell(t, cp, "kubectl apply -f testdata/default-installation/workloads.yaml")
+	shell(t, cp, "kubectl rollout status -f testdata/default-installation/workloads.yaml --timeout=2m")
 	shell(t, cp, `kubectl patch affinityclass gpu --type=merge -p '{"spec":{"exclusive":{"namespaces":["ml"]}}}'`)
 	return p
 }
