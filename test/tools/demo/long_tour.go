@@ -11,8 +11,8 @@ func longTour() tour {
 }
 
 const longSuggestions = `
-Without -values, this tour lacks the default chart values, so it governs
-only labelled namespaces. The short tour has those values.
+Without -values, this tour applies classes only in labelled namespaces.
+The short tour has the chart's default values.
 
 Three things to try in test/tools/demo/manifests:
 

@@ -28,7 +28,6 @@ const backupPage = "docs/operations/backup.md"
 // --fs-backup-timeout.
 func TestBackup_RestoredPodsRunOnOtherNodes(t *testing.T) {
 	t.Parallel()
-	requireDefaultInstallation(t, backupPage)
 	velero := &veleroStandIn{}
 
 	backedUp := t.Run("back up", func(t *testing.T) {

@@ -38,13 +38,11 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 	for _, name := range []string{"auditors", "migrate", "replace-class"} {
 		t.Run(name, func(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
-			requireDefaultInstallation(t, page)
 			setUpExample(admin.in(t), name)
 			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## ")) })
 		})
 	}
 	t.Run("policy-in-git", func(t *testing.T) {
-		requireDefaultInstallation(t, ciGuide)
 		setUpExample(admin.in(t), "policy-in-git")
 		admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(section(t, ciGuide, "## Keep the policy in Git")) })
 	})
@@ -130,7 +128,6 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 	t.Run("autoscalers", func(t *testing.T) {
 		// No autoscaler runs here, so the pools stay empty.
 		const page = "docs/guides/autoscalers.md"
-		requireDefaultInstallation(t, page)
 		admin.in(t).follow(readPage(t, page))
 	})
 	admin.succeed("kubectl annotate namespaces --all affinity.cozystack.io/default-class- affinity.cozystack.io/allowed-classes-")
@@ -198,7 +195,6 @@ func TestGuides_MoveDatabase(t *testing.T) {
 func followClassesGuide(admin clusterShell) {
 	const taints = "kubectl get nodes dc3-batch-1 dc3-batch-2 -o 'jsonpath={.items[*].spec.taints[*].key}'"
 	t := admin.t
-	requireDefaultInstallation(t, classesGuide)
 
 	preparePool := fencedBlock.FindStringSubmatch(section(t, classesGuide, "## Label and taint a pool"))[2]
 	output, err := admin.run(preparePool)
@@ -222,7 +218,6 @@ func followClassesGuide(admin clusterShell) {
 // and namespaces of the reader.
 func followTenantsGuide(admin clusterShell) {
 	t := admin.t
-	requireDefaultInstallation(t, tenantsGuide)
 	for _, heading := range []string{"## A new namespace", "## A namespace with workloads", "## Change the allowed classes", "## Exempt a controller"} {
 		admin.follow(section(t, tenantsGuide, heading))
 	}

@@ -19,11 +19,7 @@ import (
 // that the page's reader lacks. It stands in for make install and helm upgrade, which
 // test/integration/installation/install covers.
 
-const (
-	quickstartPage = "docs/quickstart.md"
-	// defaultInstallation is the link with which a guide refers to the quickstart's install command.
-	defaultInstallation = "[the default installation](../quickstart.md#1-install)"
-)
+const quickstartPage = "docs/quickstart.md"
 
 var installCommand = regexp.MustCompile(`(?m)^make install(?: HELM_FLAGS='([^']*)')?$`)
 
@@ -48,11 +44,11 @@ func installFromPage(t *testing.T, cp *controlplane.ControlPlane, page string) *
 	return &installation{installed, options}
 }
 
-// requireDefaultInstallation fails unless a guide tells its reader to install as the quickstart does.
-func requireDefaultInstallation(t *testing.T, page string) {
-	t.Helper()
-	if !strings.Contains(readPage(t, page), defaultInstallation) {
-		t.Fatalf("%s is tested on the quickstart's installation, but lacks the link %s", page, defaultInstallation)
+// The guides name no installation of their own, so their tests install as the quickstart does.
+func TestManual_NamesTheTestedInstallation(t *testing.T) {
+	const index, link = "docs/README.md", "(quickstart.md#1-install)"
+	if !strings.Contains(readPage(t, index), link) {
+		t.Errorf("the guides are tested on the quickstart's installation, but %s lacks the link %s", index, link)
 	}
 }
 
