@@ -141,8 +141,12 @@ func TestGuides_READMESamplesAndWholeCluster(t *testing.T) {
 		admin.follow(section(t, classesGuide, "## If another team uses the pool"))
 		admin.follow(section(t, checks, "## After the warnings"))
 		admin.follow(readPage(t, walkthroughs+"helpers.md"))
-		admin.follow(section(t, classesGuide, "## Turn the cluster-wide settings off"))
+
+		turnOff, turnOn := splitAt(t, section(t, classesGuide, "## Turn the cluster-wide settings off"), "### Turn them on again")
+		admin.follow(turnOff)
 		admin.follow(section(t, checks, "## With the settings off"))
+		admin.follow(turnOn)
+		admin.follow(section(t, checks, "## With the settings on again"))
 	})
 }
 
