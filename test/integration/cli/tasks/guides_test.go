@@ -13,6 +13,7 @@ import (
 )
 
 const (
+	chartsGuide     = "docs/guides/charts.md"
 	classesGuide    = "docs/guides/classes.md"
 	developersGuide = "docs/guides/developers.md"
 	tenantsGuide    = "docs/guides/tenants.md"
@@ -35,6 +36,7 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 	addNodes(t, cp, guideNodes(t))
 
 	t.Run("developers", func(t *testing.T) { followDevelopersGuide(admin.in(t)) })
+	t.Run("plain-helm", func(t *testing.T) { followPlainHelm(admin.in(t)) })
 	for _, name := range []string{"auditors", "migrate", "replace-class"} {
 		t.Run(name, func(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
@@ -71,6 +73,44 @@ func followDevelopersGuide(admin clusterShell) {
 	withNodeAccess, withEditRole := splitAt(t, readPage(t, walkthroughs+"pending.md"), "## With only the edit role")
 	admin.follow(withNodeAccess)
 	developer.follow(withEditRole)
+}
+
+// followPlainHelm puts a release that Helm has installed in a class, and checks which commands of Helm keep that class.
+func followPlainHelm(admin clusterShell) {
+	t := admin.t
+	chart, err := filepath.Abs("testdata/charts/blog")
+	if err != nil {
+		t.Fatal(err)
+	}
+	helm := func(command, flags string) {
+		t.Helper()
+		admin.succeed("helm " + command + " blog " + chart + " -n press " + flags)
+	}
+	expectSelectors := func(selector string) {
+		t.Helper()
+		admin.succeed("kubectl rollout status deployments,statefulsets -n press -l app.kubernetes.io/instance=blog")
+		admin.expect(`kubectl get pods -n press -o 'jsonpath={range .items[*]}[{.spec.nodeSelector}]{"\n"}{end}'`, strings.Repeat("["+selector+"]\n", 2))
+	}
+	const inClass = `{"topology.kubernetes.io/zone":"dc1"}`
+
+	setUpExample(admin, "plain-helm")
+	helm("install", "--server-side=false")
+	expectSelectors("")
+	admin.follow(section(t, chartsGuide, "## Plain Helm"))
+	expectSelectors(inClass)
+
+	// Each new image replaces the Pods. The first upgrade patches as Helm 3 does.
+	helm("upgrade", "--set image=blog:2 --server-side=false")
+	expectSelectors(inClass)
+	helm("upgrade", "--set image=blog:3 --server-side=true")
+	expectSelectors(inClass)
+	admin.succeed("helm rollback blog -n press")
+	expectSelectors(inClass)
+	admin.expect(`kubectl get cronjob blog-backup -n press -o 'jsonpath={.metadata.annotations.affinity\.cozystack\.io/class}'`, "dc1")
+
+	helm("upgrade", "--set image=blog:4 --server-side=false --force-replace")
+	admin.expect(`kubectl get deployments,statefulsets,cronjobs -n press -o 'jsonpath={.items[*].metadata.annotations.affinity\.cozystack\.io/class}'`, "")
+	admin.succeed("helm uninstall blog -n press")
 }
 
 // Each part starts without classes. The sections that change the chart values come last.

@@ -35,7 +35,7 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.expect(`affinityctl namespaces --snapshot snapshot.json | awk '$1 == "default" {print $2}'`, "standard\n")
 
 	// The uninstall needs a release with a delivered class.
-	shell.follow(section(t, "docs/guides/charts.md", "## Deny a chart that forgot its selector"))
+	shell.follow(section(t, chartsGuide, "## Deny a chart that forgot its selector"))
 	shell.follow(readPage(t, walkthroughs+"flux.md"))
 	shell.expect(`kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}' | cut -d- -f1`, "dc1\n")
 	shell.await(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
