@@ -38,7 +38,7 @@ const (
 	//reference:table release-keys
 	RecordAnnotation = "affinity.cozystack.io/delivered"
 
-	// InjectAnnotation is an older spelling of the delivery form `none`, if the value is `"false"`.
+	// InjectAnnotation selects the delivery form `none` if the value is `"false"`. Prefer the annotation `delivery`.
 	//
 	// Type: annotation. On: HelmRelease. Set by: user.
 	//

@@ -126,11 +126,11 @@ func printCRD(c crd) {
 	}
 }
 
-// repeatedFields describes the children of the fields whose type an earlier row has shown.
-var repeatedFields = map[string]string{
+// unlistedFields describes the children that get no rows: an earlier row has shown their type, or no user needs them.
+var unlistedFields = map[string]string{
 	"spec.preferredNodeSelectorTerms[].preference": "It has the fields of `spec.nodeSelectorTerms[]`.",
 	"spec.podSelector.matchExpressions":            "They have the fields of a class's `matchExpressions`, without `Gt` and `Lt`.",
-	"status.outage.reservedTaints":                 "The entries have the fields of a class's `spec.exclusive.taints[]`.",
+	"status.outage":                                "Do not read its fields.",
 }
 
 func printFields(prefix string, parent schema) {
@@ -141,11 +141,11 @@ func printFields(prefix string, parent schema) {
 			rules = slices.Insert(rules, 0, "required")
 		}
 		description := withoutName(oneLine(field.Description), capitalize(name))
-		children, isRepeated := repeatedFields[path]
+		children, isUnlisted := unlistedFields[path]
 		printRow(code(path), field.typeName(), prose(description+" "+children), strings.Join(rules, "; "))
 
 		switch {
-		case isRepeated:
+		case isUnlisted:
 		case name == "conditions": // the standard metav1.Condition
 		case field.Items != nil:
 			printFields(path+"[].", *field.Items)
