@@ -1,6 +1,7 @@
 {{/*
-Stops an upgrade from 0.15.0 in which the new defaults would change the server's rules. The harm would show only when a
-workload next restarts. Delete this check and the annotation affinity-webhook/standard-mode in the release after 0.16.0.
+Stops the upgrade that replaces the defaults of 0.15.0, if that would change the server's rules. The harm would show only
+when a workload next restarts. helm upgrade --reuse-values carries those defaults through 0.16.0 and 0.17.0. So this check
+and the annotation affinity-webhook/standard-mode can go only after a release whose schema rejects failStaticReplay.
 
 The admin lets the upgrade go on by choosing platformNamespaces.mode. A mode that the installed server already has is
 no such choice, because Helm keeps it. For example, the values-cozystack.yaml of 0.15.0 sets one.
@@ -8,9 +9,8 @@ no such choice, because Helm keeps it. For example, the values-cozystack.yaml of
 {{- define "affinity-webhook.checkNewDefaults" -}}
 {{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "affinity-webhook.fullname" .) }}
 {{- $hadNewDefaults := dig "metadata" "annotations" "affinity-webhook/standard-mode" "" $installed }}
-{{- $isFirstUpgrade := and $installed.spec (not $hadNewDefaults) }}
 {{- $leavesOldDefaults := and (eq $hadNewDefaults "false") (eq (include "affinity-webhook.hasNewDefaults" .) "true") }}
-{{- if or $isFirstUpgrade $leavesOldDefaults }}
+{{- if $leavesOldDefaults }}
 {{- $args := list }}
 {{- range $installed.spec.template.spec.containers }}{{ $args = concat $args (.args | default list) }}{{ end }}
 {{- $joined := join " " $args }}
@@ -73,7 +73,7 @@ defaults have failStaticReplay. The new defaults then arrive with a later upgrad
 {{- ne (toString .Values.failStaticReplay) "auto" }}
 {{- end }}
 
-{{/* Follows each make install command that the chart prints. The server of 0.15.0 does not start in standard mode. */}}
+{{/* Follows each make install command that the chart prints. */}}
 {{- define "affinity-webhook.upgradeHint" -}}
 Also pass the REPOSITORY and INSTALL_NAMESPACE that you used before. make install keeps your values.
 With a published chart, pass the --set flag to helm upgrade --reset-then-reuse-values instead.

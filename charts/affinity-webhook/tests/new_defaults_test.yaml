@@ -1,4 +1,4 @@
-suite: an upgrade from 0.15.0, whose defaults were different
+suite: an upgrade of an installation that has kept the defaults of 0.15.0
 release: {name: affinity-webhook, namespace: affinity-system}
 templates:
   - server/deployment.yaml
@@ -13,7 +13,7 @@ tests:
         - &unrelatedPod {apiVersion: v1, kind: Pod, metadata: {name: other, namespace: elsewhere}}
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: &oldDefaults {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
           spec: {template: {spec: {containers: [{args: [--platform-all=warn, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
     asserts:
       - failedTemplate: {errorPattern: '(?s)status --platform-all=standard\n.*Then upgrade:.*mode=standard.*present rules.*--set platformNamespaces.mode=warn.\n'}
@@ -26,7 +26,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-all=warn, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
     asserts:
       - hasDocuments: {count: 1}
@@ -39,7 +39,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-all=warn, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
     asserts:
       - hasDocuments: {count: 1}
@@ -51,7 +51,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: []}]}}}
     asserts:
       - failedTemplate: {errorPattern: '(?s)status --platform-all=standard --platform-inject --reserved-nodes=deny\n.*mode=warn.*mode=standard.*all=false,platformNamespaces.inject=false,reservedNodes.mode=off,waitForServer=false'}
@@ -64,7 +64,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: []}]}}}
     asserts:
       - hasDocuments: {count: 1}
@@ -77,7 +77,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: []}]}}}
     asserts:
       - hasDocuments: {count: 1}
@@ -90,7 +90,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-label=host, --platform-mode=audit, --platform-inject]}]}}}
     asserts:
       - failedTemplate: {errorPattern: '(?s)status --platform-all=audit --reserved-nodes=deny\n.*present rules.*--set platformNamespaces.all=false,reservedNodes.mode=off,waitForServer=false'}
@@ -103,7 +103,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-label=host, --platform-mode=deny, --platform-all=warn, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
     asserts:
       - failedTemplate: {errorPattern: '(?s)present rules.*--set platformNamespaces.mode=deny'}
@@ -115,31 +115,19 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-all=warn]}]}}}
     asserts:
       - failedTemplate: {errorPattern: 'enforce=warn.\n\nTo keep the present rules'}
 
-  - it: stops the upgrade that follows one with --reuse-values
+  - it: does not stop an installation in standard mode
     kubernetesProvider:
       scheme: *scheme
       objects:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
-          spec: {template: {spec: {containers: [{args: []}]}}}
-    asserts:
-      - failedTemplate: {errorPattern: To keep the present rules}
-
-  - it: does not stop it in standard mode
-    kubernetesProvider:
-      scheme: *scheme
-      objects:
-        - *unrelatedPod
-        - apiVersion: apps/v1
-          kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: [--platform-all=standard, --platform-inject, --reserved-nodes=deny, --wait-for-server]}]}}}
     asserts:
       - equal: {path: 'metadata.annotations["affinity-webhook/standard-mode"]', value: "true"}
@@ -152,7 +140,7 @@ tests:
         - *unrelatedPod
         - apiVersion: apps/v1
           kind: Deployment
-          metadata: {name: affinity-webhook, namespace: affinity-system, annotations: {affinity-webhook/standard-mode: "false"}}
+          metadata: *oldDefaults
           spec: {template: {spec: {containers: [{args: []}]}}}
     asserts:
       - equal: {path: 'metadata.annotations["affinity-webhook/standard-mode"]', value: "false"}

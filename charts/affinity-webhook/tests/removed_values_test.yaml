@@ -1,4 +1,4 @@
-suite: the removed value failStatic
+suite: the removed value failStatic, and the releases that had it
 release: {name: affinity-webhook, namespace: affinity-system}
 templates:
   - server/deployment.yaml
@@ -11,10 +11,10 @@ tests:
   - it: refuses values that turn it on
     set: {failStatic: true}
     asserts:
-      - failedTemplate: {errorPattern: 'With the chart of 0.15.0, set failStatic=false'}
+      - failedTemplate: {errorPattern: 'Upgrade to 0.16.0 first'}
 
-  - it: refuses to turn it off in the same upgrade
-    set: {failStatic: false}
+  - it: refuses an upgrade that skips 0.16.0, even with a chosen mode
+    set: {failStatic: false, platformNamespaces.mode: warn}
     kubernetesProvider:
       scheme:
         apps/v1/Deployment: {gvr: {group: apps, version: v1, resource: deployments}, namespaced: true}
@@ -23,6 +23,6 @@ tests:
         - apiVersion: apps/v1
           kind: Deployment
           metadata: {name: affinity-webhook, namespace: affinity-system}
-          spec: {template: {spec: {containers: [{args: [--fail-static=affinity-system/affinity-webhook-fail-static]}]}}}
+          spec: {template: {spec: {containers: [{args: []}]}}}
     asserts:
-      - failedTemplate: {errorPattern: 'With the chart of 0.15.0, set failStatic=false'}
+      - failedTemplate: {errorPattern: 'Upgrade to 0.16.0 first'}

@@ -18,11 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-const (
-	certificatesPage = "docs/install/certificates.md"
-	// bundleRenderingChart is release 0.5.0, which renders the stored caBundle if that has several CAs.
-	bundleRenderingChart = "testdata/affinity-webhook-6d6df521.tgz"
-)
+const certificatesPage = "docs/install/certificates.md"
 
 // storedBundles returns the caBundle of each webhook, by name.
 func storedBundles(t *testing.T) map[string]string {
@@ -70,17 +66,13 @@ func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 	for way, flag := range map[string]string{serverSide: "--server-side=true", clientSide: "--server-side=false"} {
 		t.Run(way, func(t *testing.T) {
 			if way == clientSide {
-				draws.SkipUnlessLong(t, "repeats seven Helm operations with the patches of Helm 3")
+				draws.SkipUnlessLong(t, "repeats the Helm operations with the patches of Helm 3")
 			}
 			u := newInstaller(t)
 			installCertManagerCRDs(t, u)
-			u.install(bundleRenderingChart, flag)
+			u.install(previousChart, flag)
 			injectNewCA(t)
 			ca := injectNewCA(t)
-			u.shell("helm upgrade " + platform.Server + " " + bundleRenderingChart)
-			if !u.rendersBundle() {
-				t.Fatal("the released chart has rendered no caBundle")
-			}
 			u.upgrade("--set=platformNamespaces.mode=warn")
 			// Only the configuration of this entry has kept its name. The injector fills the others.
 			if kept := strings.Contains(storedBundles(t)["release-touch.affinity.cozystack.io"], string(ca)); way == serverSide && !kept {
