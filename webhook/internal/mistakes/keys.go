@@ -114,11 +114,12 @@ var ownKeys = []ownKey{
 	{name: affinityclass.InjectedAnnotation, typ: annotationKey, on: onAnyKind &^ onNamespace, hidden: true},
 	{name: affinityclass.NodeAgentAnnotation, typ: annotationKey, on: onPod, hidden: true},
 	{name: decoded.MarkAnnotation, typ: annotationKey, on: onAnyKind, hidden: true},
-	{name: decoded.ReplayedLabel, typ: labelKey, on: onPod, hidden: true},
-	{name: keyPrefix + "class-denied", typ: annotationKey, on: onOther, hidden: true},
 	{name: placement.RecordsLabel, typ: labelKey, on: onOther, hidden: true},
 	{name: placement.RecordsAnnotation, typ: annotationKey, on: onOther, hidden: true},
 	{name: placement.LostAnnotation, typ: annotationKey, on: onOther, hidden: true},
+	// Nothing sets these keys now. They stay for as long as stored objects can have them, because they are no misspelling.
+	{name: keyPrefix + "replayed", typ: labelKey, on: onPod, hidden: true},
+	{name: keyPrefix + "class-denied", typ: annotationKey, on: onOther, hidden: true},
 }
 
 // MaxPerObject limits the mistakes of one object, and the work that its author can cause.

@@ -89,8 +89,6 @@ func TestDerivedLabels_LineageLabelsDisabled(t *testing.T) {
 	}
 	want := []review.PatchOp{
 		{Op: "add", Path: "/metadata/labels/apps.cozystack.io~1affinity-class", Value: "dc1"},
-		{Op: "add", Path: "/metadata/annotations", Value: map[string]any{review.MarkAnnotation: "true"}},
-		{Op: "add", Path: "/metadata/labels/webhook.affinity.cozystack.io~1asked", Value: "true"},
 	}
 	answer := post(t, second.URL+"/mutate-pod", reviewOf(t, forgeLabels(w.pod())))
 	var got []review.PatchOp
