@@ -113,12 +113,12 @@ func (in *injector) allowsWholeClass(class *Class) bool {
 	return in.allowance.Subset(class.nodes, allowedNodes) == nodeset.Inside{}
 }
 
-// isRecordedSpread reports whether a constraint of a Pod still equals a recorded one.
+// isRecordedSpread reports whether a constraint of a Pod still equals a recorded one, of any supported format.
 func isRecordedSpread(current, recorded corev1.TopologySpreadConstraint) bool {
 	if current.TopologyKey != recorded.TopologyKey {
 		return false
 	}
-	// Older releases set matchLabelKeys, which the API server merges into the selector's expressions.
+	// Stored records of older releases have matchLabelKeys, which the API server merges into the selector's expressions.
 	if len(recorded.MatchLabelKeys) > 0 && current.LabelSelector != nil {
 		current.LabelSelector = &metav1.LabelSelector{MatchLabels: current.LabelSelector.MatchLabels}
 	}

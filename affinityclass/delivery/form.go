@@ -43,7 +43,7 @@ const (
 	// Type: annotation. On: HelmRelease. Set by: user.
 	//
 	//reference:table release-keys
-	InjectAnnotation = "affinity.cozystack.io/inject-values"
+	InjectAnnotation = "affinity.cozystack.io/inject-values" // stays while stored HelmReleases that have it are supported
 )
 
 // Form is how a class reaches a chart.

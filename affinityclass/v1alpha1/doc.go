@@ -19,8 +19,8 @@
 //
 // The server counts those releases in status.deliveredReleases, and a CEL rule keeps the selector
 // fixed while the count is above zero. Unlike a webhook, the rule also works offline and while the
-// server is down. An older server writes no such count, so the rule then uses status.releases. The
-// count comes from a cache, and can miss a release that was created just before the edit.
+// server is down. A status that an older server has stored lacks that count, so the rule falls back to status.releases while
+// that format is supported. The count comes from a cache, and can miss a release that was created just before the edit.
 //
 // The rule also compares whether each field is present. Otherwise a user could remove the selector
 // in one update and add a different one in the next.

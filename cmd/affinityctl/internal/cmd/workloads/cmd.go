@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// formerName stays for as long as the reference shows it, because scripts may use it.
 const formerName = "releases"
 
 // command holds the parsed flags.
