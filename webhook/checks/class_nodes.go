@@ -11,7 +11,7 @@ func checkValid(_ *Input, c *Class) []Finding {
 	if c.Err == nil {
 		return nil
 	}
-	return []Finding{c.finding(Problem, "ClassInvalid", "is invalid: "+c.Err.Error(), correct("create it again with a valid spec"))}
+	return []Finding{c.finding(Problem, ReasonClassInvalid, "is invalid: "+c.Err.Error(), correct("create it again with a valid spec"))}
 }
 
 func checkHasNodes(in *Input, c *Class) []Finding {

@@ -17,14 +17,14 @@ func checkDefaultValue(_ *Input, c *Class) []Finding {
 		return nil
 	}
 	problem := fmt.Sprintf(`annotation %s has no effect unless its value is "true"`, policy.IsDefaultClassAnnotation)
-	return []Finding{c.finding(Warning, "DefaultIgnored", problem).asClause()}
+	return []Finding{c.finding(Warning, ReasonDefaultIgnored, problem).asClause()}
 }
 
 func checkDefaultUnreserved(_ *Input, c *Class) []Finding {
 	if !c.isMarkedDefault() || c.Object.Spec.Exclusive == nil {
 		return nil
 	}
-	return []Finding{c.finding(Note, "DefaultReserved", "reserves its nodes, so it is the default only in the namespaces that may use them")}
+	return []Finding{c.finding(Note, ReasonDefaultReserved, "reserves its nodes, so it is the default only in the namespaces that may use them")}
 }
 
 // checkOnlyDefault reports each default that loses to a newer one. The server also tells the author of the newest.
@@ -38,7 +38,7 @@ func checkOnlyDefault(in *Input, c *Class) []Finding {
 	if len(defaults) < 2 || in.Caller != Server && !slices.Contains(defaults[1:], c.Object.Name) {
 		return nil
 	}
-	return []Finding{c.finding(Warning, "SeveralDefaults",
+	return []Finding{c.finding(Warning, ReasonSeveralDefaults,
 		fmt.Sprintf("is one of %d classes that are marked as the default, and only the newest, %s, applies", len(defaults), defaults[0]),
 		correct("remove the annotation "+policy.IsDefaultClassAnnotation+" from "+in.joinNames(defaults[1:])))}
 }
@@ -80,7 +80,7 @@ func checkDefaultInjected(in *Input, c *Class) []Finding {
 	if in.HideNames {
 		names = message.Count(len(uninjected), "affinityctl status")
 	}
-	f := c.finding(Warning, "DefaultNotInjected", "is the default, but Pods do not get it where injection is off: "+names)
+	f := c.finding(Warning, ReasonDefaultNotInjected, "is the default, but Pods do not get it where injection is off: "+names)
 	if in.Caller != Server { // the fix is too long for a warning
 		f.Fixes = append(f.Fixes, correct("turn on injection with the chart value platformNamespaces.inject or the label "+policy.InjectLabel+
 			", or opt out with an empty annotation "+policy.DefaultClassAnnotation))

@@ -37,18 +37,6 @@ const (
 	Problem Severity = "problem" // Pods cannot run, or can run where they must not
 )
 
-// The reasons that other packages refer to.
-const (
-	ReasonClassNotFound          = "ClassNotFound"
-	ReasonDefaultNotAllowed      = "DefaultNotAllowed"
-	ReasonNoNodes                = "NoNodes"
-	ReasonNoReadyNodes           = "NoReadyNodes"
-	ReasonNodesNotTolerated      = "NodesNotTolerated"
-	ReasonNodesUntainted         = "NodesUntainted"
-	ReasonOtherPlatformUntainted = "OtherPlatformUntainted"
-	ReasonTolerationExpires      = "TolerationExpires"
-)
-
 // NewClassFinding returns a Finding about a class.
 func NewClassFinding(class string, severity Severity, reason, problem string, fixes ...fix.Fix) Finding {
 	return Finding{Subject: Subject{KindClass, class}, Class: class, Severity: severity, Reason: reason, Problem: problem, Fixes: fix.Order(fixes)}

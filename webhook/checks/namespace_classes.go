@@ -44,7 +44,7 @@ func checkClassesRemain(in *Input, n *Namespace) []Finding {
 	if len(terminating) == 0 {
 		return nil
 	}
-	return []Finding{n.finding(Warning, "ClassTerminating", "AffinityClass "+in.joinNames(terminating)+" is being deleted",
+	return []Finding{n.finding(Warning, ReasonClassTerminating, "AffinityClass "+in.joinNames(terminating)+" is being deleted",
 		correct("name another class, so that the deletion can finish")).asClause()}
 }
 
@@ -71,7 +71,7 @@ func checkTenantAllows(in *Input, n *Namespace) []Finding {
 		advice = classref.AllowInAncestor(ancestor)
 	}
 	problem := fmt.Sprintf("its Tenant does not allow AffinityClass %s, so the annotations cannot grant it", in.joinNames(notAllowed))
-	return []Finding{n.finding(Warning, "ClassNotAllowed", problem, correct(advice)).asClause()}
+	return []Finding{n.finding(Warning, ReasonClassNotAllowed, problem, correct(advice)).asClause()}
 }
 
 // checkDefaultGranted reports a default class that is reserved for other namespaces.
@@ -92,7 +92,7 @@ func checkDefaultGranted(in *Input, n *Namespace) []Finding {
 	}
 
 	grant := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.Name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}
-	return []Finding{n.finding(Problem, "ClassReserved", "has the default class "+name+", which is reserved for other namespaces", changeDefault, grant).aboutClass(name)}
+	return []Finding{n.finding(Problem, ReasonClassReserved, "has the default class "+name+", which is reserved for other namespaces", changeDefault, grant).aboutClass(name)}
 }
 
 func checkClassesExist(in *Input, n *Namespace) (found []Finding) {

@@ -12,13 +12,11 @@ import (
 // This file checks that the mode of a namespace enforces its settings. A namespace is governed if it has a mode, and
 // restricted if it may use only some classes. Only the enforce label with the value deny makes that a security boundary.
 
-const reasonNotEnforced = "NotEnforced"
-
 func checkTenantExists(_ *Input, n *Namespace) []Finding {
 	if !n.lacksTenant() {
 		return nil
 	}
-	return []Finding{n.finding(Problem, "TenantMissing", "may use no class, because its Tenant or an ancestor does not exist",
+	return []Finding{n.finding(Problem, ReasonTenantMissing, "may use no class, because its Tenant or an ancestor does not exist",
 		correct("create the Tenant again, or delete the namespace"))}
 }
 
@@ -31,13 +29,13 @@ func checkGoverned(in *Input, n *Namespace) []Finding {
 	const anyMode = "deny, warn or audit"
 	switch {
 	case n.Rules.Restricted && !n.IsGoverned():
-		return []Finding{n.finding(Problem, reasonNotEnforced,
+		return []Finding{n.finding(Problem, ReasonNotEnforced,
 			n.describeRestriction(in)+", but it is not governed, so its Pods can leave these classes", n.governFix(anyMode))}
 	case n.HasRules() && !n.IsGoverned():
-		return []Finding{n.finding(Warning, reasonNotEnforced,
+		return []Finding{n.finding(Warning, ReasonNotEnforced,
 			"has a default class or injection, but it is not governed, so they have no effect", n.governFix(anyMode))}
 	case n.Rules.Restricted && n.Declared.Unlabelled: // its mode comes only from the chart value platformNamespaces.all
-		return []Finding{n.finding(Warning, reasonNotEnforced,
+		return []Finding{n.finding(Warning, ReasonNotEnforced,
 			n.describeRestriction(in)+", but only the label "+policy.EnforceLabel+"=deny makes that a security boundary", n.governFix("deny"))}
 	}
 	return nil
@@ -49,7 +47,7 @@ func checkDenies(in *Input, n *Namespace) []Finding {
 	if !n.Rules.Restricted || !hasMildLabel || n.TenantsUnread || n.lacksTenant() {
 		return nil
 	}
-	return []Finding{n.finding(Warning, reasonNotEnforced,
+	return []Finding{n.finding(Warning, ReasonNotEnforced,
 		n.describeRestriction(in)+", but "+string(n.Declared.Mode)+" mode admits Pods outside these classes", n.governFix("deny"))}
 }
 
@@ -57,7 +55,7 @@ func checkMode(_ *Input, n *Namespace) []Finding {
 	if !n.Declared.Unknown {
 		return nil
 	}
-	return []Finding{n.finding(Warning, "UnknownMode", "has an invalid mode, which counts as deny",
+	return []Finding{n.finding(Warning, ReasonUnknownMode, "has an invalid mode, which counts as deny",
 		correct("set its label "+policy.EnforceLabel+" to audit, warn or deny"))}
 }
 

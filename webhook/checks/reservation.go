@@ -47,7 +47,7 @@ func checkReservationEnforced(in *Input, c *Class) []Finding {
 		return nil
 	}
 
-	return []Finding{c.finding(Warning, "ReservationOpen",
+	return []Finding{c.finding(Warning, ReasonReservationOpen,
 		fmt.Sprintf("reserves its nodes, but a Pod that tolerates its taint can use them from %s not in deny mode: %s", message.Plural(len(open), "namespace"), in.joinNames(open)),
 		correct("set the chart value reservedNodes.mode to deny; affinityctl status --reserved-nodes=deny shows beforehand what that would deny"))}
 }
@@ -79,7 +79,7 @@ func checkTaintsListed(in *Input, c *Class) (found []Finding) {
 		if taint.Value != "" {
 			entry += fmt.Sprintf(", value: %q", taint.Value)
 		}
-		found = append(found, c.finding(severity, "TaintNotListed",
+		found = append(found, c.finding(severity, ReasonTaintNotListed,
 			fmt.Sprintf("has the taint %s, which reservedNodes.taints lacks, so its nodes are not reserved while the server is down", taint),
 			correct(fmt.Sprintf("add {%s, effect: %s} to the chart value reservedNodes.taints", entry, taint.Effect))))
 	}
@@ -103,7 +103,7 @@ func checkGranteesExist(in *Input, c *Class) []Finding {
 	if len(missing) == 0 {
 		return nil
 	}
-	return []Finding{c.finding(Warning, "NamespaceNotFound",
+	return []Finding{c.finding(Warning, ReasonNamespaceNotFound,
 		"lists namespaces that do not exist, and anyone who creates one can use its nodes: "+in.joinNames(missing),
 		correct("create each namespace, or remove it from spec.exclusive.namespaces"))}
 }

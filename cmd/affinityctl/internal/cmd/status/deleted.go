@@ -23,10 +23,10 @@ func addDeletedCRD(ctx context.Context, c *Check, reader client.Reader) {
 	case apierrors.IsForbidden(err): // usually only an admin may read it
 	case apierrors.IsNotFound(err), meta.IsNoMatchError(err): // discovery shows a missing CRD
 	case err != nil:
-		c.add(Finding{Result: Unknown, Reason: "Unread", Message: "get CRD " + classCRD + ": " + err.Error(), Fix: "try again"})
+		c.add(Finding{Result: Unknown, Reason: reasonUnread, Message: "get CRD " + classCRD + ": " + err.Error(), Fix: "try again"})
 	case crd.DeletionTimestamp != nil:
 		c.add(Finding{
-			Result: Problem, Reason: "CRDTerminating",
+			Result: Problem, Reason: reasonCRDTerminating,
 			Message: "the AffinityClass CRD is being deleted, so no class can be created, and only those with a finalizer remain",
 			Fix:     "save the remaining classes and recreate the CRD: follow docs/operations/outages.md#the-crd-was-deleted",
 		})

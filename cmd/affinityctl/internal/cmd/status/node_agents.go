@@ -23,7 +23,7 @@ func addUncheckedNodeAgents(ctx context.Context, c *Check, evaluator *evaluate.E
 		if !slices.ContainsFunc(workload.Results, dependsOnWriter) {
 			continue
 		}
-		f := advisedFinding(Note, "NodeAgentWriter", conclusion.Name(workload.Object)+" ", advise.Advice{
+		f := advisedFinding(Note, reasonNodeAgentWriter, conclusion.Name(workload.Object)+" ", advise.Advice{
 			Problem: "is a node agent; after the upgrade, it loses the nodes that its namespace may not use if a user without cluster-wide permissions changes its Pod spec",
 			Fixes: []review.Fix{{
 				Kind: fix.Inspect, Actor: fix.Admin,

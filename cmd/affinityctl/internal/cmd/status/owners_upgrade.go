@@ -80,7 +80,7 @@ func (r *Report) addFailuresOnceReadable(ctx context.Context, c *Check, src *sou
 
 	after, err := scanWithAllOwners(ctx, src, r.Namespace)
 	if err != nil {
-		c.add(Finding{Result: Unknown, Reason: "Unread", Message: "could not predict the Pods of owners that the server may not read yet: " + err.Error()})
+		c.add(Finding{Result: Unknown, Reason: reasonUnread, Message: "could not predict the Pods of owners that the server may not read yet: " + err.Error()})
 		return
 	}
 
@@ -134,7 +134,7 @@ func (r *Report) addRejectedObjects(ctx context.Context, c *Check, in *source.In
 
 	lists, err := discoverResources(in.Cluster)
 	if err != nil {
-		c.add(Finding{Result: Unknown, Reason: "Unread", Message: "could not look for classes on kinds that the server may not read: " + err.Error()})
+		c.add(Finding{Result: Unknown, Reason: reasonUnread, Message: "could not look for classes on kinds that the server may not read: " + err.Error()})
 		return
 	}
 
@@ -161,14 +161,14 @@ func (r *Report) addRejectedObjects(ctx context.Context, c *Check, in *source.In
 			if apierrors.IsForbidden(err) {
 				unlisted = append(unlisted, resource.String())
 			} else if err != nil {
-				c.add(Finding{Result: Unknown, Reason: "Unread", Message: fmt.Sprintf("could not list %s: %v", resource, err)})
+				c.add(Finding{Result: Unknown, Reason: reasonUnread, Message: fmt.Sprintf("could not list %s: %v", resource, err)})
 			}
 		}
 	}
 
 	if len(unlisted) > 0 {
 		slices.Sort(unlisted)
-		c.add(Finding{Result: NotChecked, Reason: "Unread", Message: "the classes on " + output.JoinShort(unlisted)})
+		c.add(Finding{Result: NotChecked, Reason: reasonUnread, Message: "the classes on " + output.JoinShort(unlisted)})
 	}
 }
 

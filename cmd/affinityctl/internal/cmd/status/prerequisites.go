@@ -20,10 +20,10 @@ import (
 func checkPrerequisites(ctx context.Context, cluster *source.Cluster) []Check {
 	clients, err := kubernetes.NewForConfig(cluster.Config)
 	if err != nil {
-		return []Check{failedCheck("kubernetes", Unknown, "Unread", err.Error(), "check the kubeconfig")}
+		return []Check{failedCheck("kubernetes", Unknown, reasonUnread, err.Error(), "check the kubeconfig")}
 	}
 
-	noCertManager := failedCheck("cert-manager", Warning, "NoCertManager", "not installed; the chart uses it by default",
+	noCertManager := failedCheck("cert-manager", Warning, reasonNoCertManager, "not installed; the chart uses it by default",
 		"install cert-manager, or set the chart value certificates.provider")
 	noFlux := newCheck("flux", OK, "not installed; only classes for HelmReleases need it")
 	return []Check{
@@ -44,9 +44,9 @@ func checkKubernetesVersion(clients kubernetes.Interface) Check {
 
 	switch {
 	case err != nil:
-		return failedCheck(name, Unknown, "Unread", "read its version: "+err.Error(), "check that it is "+source.MinKubernetesVersion+" or later")
+		return failedCheck(name, Unknown, reasonUnread, "read its version: "+err.Error(), "check that it is "+source.MinKubernetesVersion+" or later")
 	case found.LessThan(version.MustParseGeneric(source.MinKubernetesVersion)):
-		return failedCheck(name, Problem, "KubernetesTooOld", info.GitVersion+" is too old", "upgrade to "+source.MinKubernetesVersion+" or later")
+		return failedCheck(name, Problem, reasonKubernetesTooOld, info.GitVersion+" is too old", "upgrade to "+source.MinKubernetesVersion+" or later")
 	}
 	return newCheck(name, OK, "%s", info.GitVersion)
 }
@@ -55,7 +55,7 @@ func checkKubernetesVersion(clients kubernetes.Interface) Check {
 func checkServed(cluster *source.Cluster, kind schema.GroupKind, ifMissing Check) Check {
 	served, err := feed.Served(cluster.Kinds, kind)
 	if err != nil {
-		return failedCheck(ifMissing.Name, Unknown, "Unread", err.Error(), "try again")
+		return failedCheck(ifMissing.Name, Unknown, reasonUnread, err.Error(), "try again")
 	}
 	if len(served) == 0 {
 		return ifMissing
@@ -83,7 +83,7 @@ func checkPermissions(ctx context.Context, clients kubernetes.Interface) Check {
 		request.Spec.ResourceAttributes = &authorizationv1.ResourceAttributes{Verb: "create", Group: resource.Group, Resource: resource.Resource}
 		review, err := clients.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, request, metav1.CreateOptions{})
 		if err != nil {
-			return failedCheck(name, Unknown, "Unread", "review your permissions: "+err.Error(), "try again")
+			return failedCheck(name, Unknown, reasonUnread, "review your permissions: "+err.Error(), "try again")
 		}
 		if !review.Status.Allowed {
 			missing = append(missing, resource.Resource)
@@ -91,7 +91,7 @@ func checkPermissions(ctx context.Context, clients kubernetes.Interface) Check {
 	}
 
 	if len(missing) > 0 {
-		return failedCheck(name, Problem, "NotAdmin", "you may not create "+strings.Join(missing, ", "), "install as a cluster admin")
+		return failedCheck(name, Problem, reasonNotAdmin, "you may not create "+strings.Join(missing, ", "), "install as a cluster admin")
 	}
 	return newCheck(name, OK, "you may create the chart's cluster-scoped objects")
 }

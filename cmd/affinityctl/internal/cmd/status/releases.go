@@ -45,7 +45,7 @@ func addReleasesWithoutClass(c *Check, policies *policy.Snapshot, scanned *scan.
 		if namespace.Inject {
 			effect = "its new Pods only prefer"
 		}
-		f := advisedFinding(Warning, "ReleaseWithoutClass", conclusion.Name(object)+" ", advise.Advice{
+		f := advisedFinding(Warning, reasonReleaseWithoutClass, conclusion.Name(object)+" ", advise.Advice{
 			Problem: fmt.Sprintf("has no class; %s its Tenant's default class %s", effect, nsPolicy.Default),
 			Fixes:   []review.Fix{nameClassFix(release)},
 		})

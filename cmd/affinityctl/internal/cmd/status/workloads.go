@@ -197,7 +197,7 @@ func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 
 	for _, err := range scanned.Unread {
 		if !recordUnavailable(err) {
-			c.add(Finding{Result: Unknown, Reason: "Unread", Message: err.Error(), command: auditCommand})
+			c.add(Finding{Result: Unknown, Reason: reasonUnread, Message: err.Error(), command: auditCommand})
 		}
 	}
 
@@ -213,7 +213,7 @@ func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 		}
 	}
 	if len(unknown) > 0 {
-		c.add(Finding{Result: Unknown, Reason: "VerdictUnknown", Object: &unknown[0].Object, command: auditCommand,
+		c.add(Finding{Result: Unknown, Reason: reasonVerdictUnknown, Object: &unknown[0].Object, command: auditCommand,
 			Message: fmt.Sprintf("could not determine the verdict on %s: %s", describeObjects(unknown), unknown[0].Message)})
 	}
 
@@ -230,7 +230,7 @@ func (r *Report) addUnread(c *Check, scanned *scan.Scan) {
 		cause = "resources that the snapshot lacks"
 	}
 	slices.Sort(unavailable)
-	f := Finding{Result: NotChecked, Reason: "Unread", Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
+	f := Finding{Result: NotChecked, Reason: reasonUnread, Message: "anything that depends on " + cause + ": " + output.JoinShort(slices.Compact(unavailable))}
 	// Without the Deployments, or without some verdicts, this check may miss a blocked workload. The server's
 	// Events still show what it denied.
 	mayMissDenials := slices.Contains(unavailable, "deployments") || r.Pods.Unknown > 0
