@@ -18,8 +18,7 @@ type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, e
 func withDebugCopyHint(decide podDecider) podDecider {
 	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		v, err := decide(ctx, req)
-		violates := v.Reason == review.ContractBroken || v.Reason == review.FenceBroken
-		if violates && !v.Admits() && isDebugCopyWithoutAnnotations(req) {
+		if v.Reason.LeavesClass() && !v.Admits() && isDebugCopyWithoutAnnotations(req) {
 			v.Message += debugCopyHint
 		}
 		return v, err

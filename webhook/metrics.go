@@ -82,10 +82,8 @@ const severalClasses = "several"
 
 // observeVerdict counts a verdict in each metric that it concerns.
 func (m *Metrics) observeVerdict(info requestInfo, v *review.Verdict) {
-	// Only these reasons show that the class exists. Any other name is untrusted input.
 	class := ""
-	switch v.Reason {
-	case review.ContractKept, review.ContractBroken, review.ClassChanging, review.ClassDerived, review.ClassInvalid, review.Exempt, review.Gated:
+	if v.Reason.ProvesClassExists() { // any other name is untrusted input
 		class = v.Facts.Class()
 	}
 	if class != "" && len(v.Facts.Classes) > 1 {

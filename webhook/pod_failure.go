@@ -3,7 +3,6 @@ package webhook
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -48,8 +47,7 @@ func failClosedForBinaryAffinity(_ *failure, request *requestSummary) failureAct
 // a marked Pod must not be admitted unvalidated. An unmarked one has passed the chart's admission policy, so the server
 // may need it. For any other verdict, the result is failOpen.
 func actionAfterFailedRead(ctx context.Context, config *Config, mode review.Mode, req *request[review.Pod], v *review.Verdict) failureAction {
-	readFailed := slices.Contains([]review.Reason{review.ClassUnreadable, review.ClassForbidden, review.OwnerUnreadable}, v.Reason)
-	if !readFailed || !v.Admits() || mode.Enforces() || !config.mayWait(req.Namespace) {
+	if !v.Reason.IsFailedRead() || !v.Admits() || mode.Enforces() || !config.mayWait(req.Namespace) {
 		return failOpen
 	}
 	pod, old := req.objects()

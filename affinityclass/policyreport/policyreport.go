@@ -7,8 +7,6 @@ package policyreport
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
 // GroupVersionKind identifies the PolicyReport resource.
@@ -37,7 +35,7 @@ type Metadata struct {
 type Result struct {
 	Source     string            `json:"source"`
 	Policy     string            `json:"policy"` // the AffinityClass, or "affinity" if there is none
-	Rule       policy.Reason     `json:"rule"`
+	Rule       string            `json:"rule"`   // the reason
 	Result     string            `json:"result"` // fail, warn, error or skip
 	Scored     bool              `json:"scored"`
 	Message    string            `json:"message"`

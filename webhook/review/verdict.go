@@ -1,7 +1,6 @@
 package review
 
 import (
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/patch"
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
@@ -22,7 +21,7 @@ const (
 )
 
 // Reason identifies why a verdict was reached. The set is fixed, so it can be a metric label.
-type Reason = policy.Reason
+type Reason = verdict.Reason
 
 // The reasons.
 const (

@@ -58,7 +58,7 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 		allAreIncomplete := slices.Contains(r.Summary.unread, metav1.NamespaceAll)
 		if allAreIncomplete || slices.Contains(r.Summary.unread, namespace) {
 			unread := common
-			unread.Rule = inventory.ReasonUnread
+			unread.Rule = string(inventory.ReasonUnread)
 			unread.Result = "error"
 			unread.Message = "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
 			noRelease := &Release{} // a Namespace is cluster-scoped, so the result names neither a release nor a namespace
@@ -83,7 +83,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, common policyre
 	common.Policy = cmp.Or(release.Class, common.Policy)
 	newResult := func(rule review.Reason, status, message string) policyreport.Result {
 		result := common
-		result.Rule = rule
+		result.Rule = string(rule)
 		result.Result = status
 		result.Message = message
 		return result

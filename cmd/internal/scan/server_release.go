@@ -140,7 +140,7 @@ func templateViolations(ctx context.Context, evaluator *evaluate.Evaluator, reso
 
 	for _, request := range requests {
 		v := evaluator.Verdict(ctx, request)
-		violatesClass := v.Reason == review.ContractBroken || v.Reason == review.FenceBroken || v.Reason == review.ClassesConflict
+		violatesClass := v.Reason.LeavesClass() || v.Reason == review.ClassesConflict
 		switch {
 		case violatesClass:
 			messages = append(messages, v.Message)

@@ -117,8 +117,9 @@ func uncoveredReasons() map[string]string {
 		"ClassInUse":    "a deletion",
 		"TenantInUse":   "a deletion",
 
-		"NodeAgent":          "the server never receives such a Pod; test/integration/admission/clusterwide compares the commands with the API server",
-		"PolicyChanged":      "it needs an edit between the two webhooks, and a command evaluates one state",
-		"RuntimeClassUnread": "the server never returns it for a Pod, which already has its RuntimeClass applied",
+		"NodeAgent":            "the server never receives such a Pod; test/integration/admission/clusterwide compares the commands with the API server",
+		"PolicyChanged":        "it needs an edit between the two webhooks, and a command evaluates one state",
+		"RuntimeClassUnread":   "the server never returns it for a Pod, which already has its RuntimeClass applied",
+		"RuntimeClassRejected": "the API server rejects such a Pod before it calls the server",
 	}
 }

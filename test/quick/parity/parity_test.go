@@ -135,7 +135,7 @@ var reasonDeclaration = regexp.MustCompile(`(?m)^\t(\w+) +Reason = "`)
 
 // checkReasonCoverage checks that the corpus produces every declared reason except uncoveredReasons.
 func (c *tally) checkReasonCoverage(t *testing.T) {
-	text, err := os.ReadFile("../../../webhook/review/verdict/verdict.go")
+	text, err := os.ReadFile("../../../webhook/review/verdict/reasons.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,8 +18,7 @@ import (
 
 // ViolatesClass reports whether a verdict denies a Pod for its node constraints.
 func ViolatesClass(kind review.Kind, reason review.Reason) bool {
-	isAboutNodes := reason == review.ContractBroken || reason == review.FenceBroken || reason == review.ClassReserved
-	return kind == review.Denied && isAboutNodes
+	return kind == review.Denied && reason.AllowsWrongNodes()
 }
 
 // TopKey identifies the top-level owner in a verdict. It is zero if there is none.

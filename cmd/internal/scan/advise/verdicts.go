@@ -128,7 +128,7 @@ func (r *Explanations) explain(it *admit.Item) Advice {
 	// If a volume of the workload is outside its class, the verdict's fix would only turn denied Pods into Pending
 	// ones, because admission reads no volumes. Offer the fixes for the volume instead.
 	stranded := r.find(it, diagnose.ReasonVolumeOutsideClass)
-	if stranded != nil && (it.Reason == review.ContractBroken || it.Reason == review.FenceBroken) {
+	if stranded != nil && it.Reason.LeavesClass() {
 		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes}
 	}
 

@@ -19,13 +19,6 @@ import (
 // default rate limit, and 30 minutes in cert-manager.
 const recentDenial = 35 * time.Minute
 
-// unusableRequests are the reasons for denying a Pod that asks for a class, or to run near other Pods, and cannot.
-// Unlike a denial after a failed read, these denials recur at every attempt.
-var unusableRequests = []review.Reason{
-	review.ClassNotFound, review.ClassNotAllowed, review.ClassMalformed, review.ClassInvalid, review.ClassesConflict,
-	review.BinaryMalformed, review.RequireUnsatisfied,
-}
-
 // checkDenialEvents reports the recent denials that leave no other trace than the server's Events: those of Pods
 // whose template we cannot read, and those of Pods without an owner, such as the helpers of a volume provisioner.
 func checkDenialEvents(d *Diagnosis) {
@@ -37,9 +30,8 @@ func checkDenialEvents(d *Diagnosis) {
 	ownerless := map[string][]inventory.Object{} // by namespace
 	for _, key := range slices.SortedFunc(maps.Keys(d.Inventory.Denials), compareObjects) {
 		event := d.Inventory.Denials[key]
-		violatesClass := admit.ViolatesClass(review.Denied, review.Reason(event.Reason))
-		isLasting := violatesClass || slices.Contains(unusableRequests, review.Reason(event.Reason))
-		if !isRecent(d, event) || !isLasting || !d.Cluster.Includes(key.Namespace) {
+		reason := review.Reason(event.Reason)
+		if !isRecent(d, event) || !reason.Recurs() || !d.Cluster.Includes(key.Namespace) {
 			continue
 		}
 
@@ -56,7 +48,7 @@ func checkDenialEvents(d *Diagnosis) {
 		// The Event is on an owner without a known Pod template: a custom resource, or the Service of a virtual cluster.
 		case kind != state.Pod && kind != state.HelmRelease && !d.Inventory.Kinds.Has(kind):
 			fact := Fact{Kind: DeniedRecently, Event: event}
-			if kind.Group != "" && violatesClass {
+			if kind.Group != "" && reason.AllowsWrongNodes() {
 				fact.Kind = DeniedUnknownOwner
 			}
 			finding := d.addFinding(fact, Group{Namespace: object.Namespace}, object)
@@ -93,8 +85,7 @@ func checkReleaseDenials(d *Diagnosis) {
 		}
 
 		// The other reasons can also be those for denying an update of the release itself.
-		reason := review.Reason(event.Reason)
-		isAboutPod := reason == review.ContractBroken || reason == review.FenceBroken
+		isAboutPod := review.Reason(event.Reason).LeavesClass()
 		showsDenial := func(it *admit.Item) bool {
 			owner := it.Facts().Release
 			return it.IsDenied() && owner != nil && inventory.ReleaseObject(owner) == object

@@ -205,8 +205,7 @@ func (e *Evaluator) findExemption(request *review.Request, labels map[string]str
 // the workload. The second result reports whether the verdict is final. It is false
 // if the verdict depends on an unknown creator, or is not such a violation.
 func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verdict) (review.Verdict, bool) {
-	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict, review.ClassReserved}
-	if !e.Options.Running || !slices.Contains(violationReasons, v.Reason) {
+	if !e.Options.Running || !v.Reason.IsViolation() {
 		return v, false
 	}
 

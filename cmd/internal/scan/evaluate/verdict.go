@@ -234,14 +234,11 @@ func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	if v.Kind != review.Warned || v.Facts.Err == nil {
 		return false
 	}
-	switch v.Reason {
-	case review.OwnerForbidden:
+	if v.Reason == review.OwnerForbidden {
 		kindIsNotServed := errors.Is(v.Facts.Err, lineage.ErrNoKind) // so the server cannot read it either
 		return !e.readFailsOnServer(v.Facts.Err) && !kindIsNotServed
-	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
-		return true
 	}
-	return false
+	return v.Reason.IsFailedRead()
 }
 
 // applyClusterSettings revises v, the verdict that a Pod has in the mode of its namespace. It models two values of

@@ -35,7 +35,8 @@ func describeFinding(d *gather.Description, finding *decide.Finding) *verdict.De
 	case verdict.PolicyChanged:
 		return &verdict.Denial{Code: http.StatusTooManyRequests,
 			Problem: "an AffinityClass or the settings of its namespace changed while it was being admitted", Fixes: verdict.Retry()}
-	case verdict.ClassMalformed, verdict.ClassNotFound, verdict.ClassInvalid:
+	}
+	if finding.Reason.IsUnusableClass() {
 		return describeUnusableClass(d, finding.Reason)
 	}
 

@@ -6,36 +6,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
-// Rule identifies the way in which a Pod violates the policy.
-type Rule string
-
-// The rules, with the file that has each.
-const (
-	OutsideClass     Rule = "outside class"     // class.go: it could run outside one of its classes
-	OutsideAllowed   Rule = "outside allowed"   // allowed_classes.go: it could run outside the allowed classes
-	UnlistedClass    Rule = "unlisted class"    // allowed_classes.go: it names a class that the list of allowed classes lacks
-	MirrorAnnotation Rule = "mirror annotation" // allowed_classes.go: it claims to be a mirror Pod
-	ReservedClass    Rule = "reserved class"    // reserved.go: it names an exclusive class that it is not granted
-	ReservedTaint    Rule = "reserved taint"    // reserved.go: its tolerations could take it to reserved nodes
-	WrongNode        Rule = "wrong node"        // pinned.go: it is pinned to a node that it may not use
-)
-
-// Violation is one violation of a rule.
-type Violation struct {
-	Rule Rule
-	// Class is the class that the violation concerns, if there is one.
-	Class string
-	// Proof is the failed proof of OutsideClass, OutsideAllowed or ReservedTaint.
-	Proof affinityclass.Violation
-}
-
 // Finding is what the rules say about a Pod, before an exemption or the mode is applied.
 type Finding struct {
 	Kind   verdict.Kind // never Warned
 	Reason verdict.Reason
 	// Action is the action that the classes or the namespace ask for. It is empty if none applies.
 	Action v1alpha1.EnforcementAction
-	// Violations are those of the allowed classes, of reserved nodes and of classes, in that order.
+	// Violations are in the order of findViolations.
 	Violations []Violation
 	// Err is the failed read behind the Kind Unknown.
 	Err error

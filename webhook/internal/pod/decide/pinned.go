@@ -77,10 +77,16 @@ func NodeMatters(d *gather.Description) bool {
 }
 
 // violatesOnAnyNode reports whether another rule has found a violation that no node can remove.
-func violatesOnAnyNode(d *gather.Description) bool {
-	claimsToBeMirror := d.MarkedAsMirror() && d.NamespacePolicy.Restricted
-	namesForbiddenClass := len(d.Forbidden) > 0
-	return namesForbiddenClass || claimsToBeMirror
+func violatesOnAnyNode(d *gather.Description, violations []Violation) bool {
+	return slices.ContainsFunc(violations, func(v Violation) bool {
+		switch v.Rule {
+		case OutsideClass, OutsideAllowed, ReservedTaint:
+			return false
+		case ReservedClass: // the class of a release is reported only because the Pod's constraints violate it
+			return slices.Contains(d.Forbidden, v.Class)
+		}
+		return true
+	})
 }
 
 // isPinned reports whether the Pod's author has limited it to one node.
@@ -91,9 +97,9 @@ func isPinned(d *gather.Description) bool { return d.PinnedNode != "" }
 //
 // This applies only in warn and audit mode without injection. In all other cases the mutating webhook can add the
 // constraints to a pinned Pod, so the other rules decide.
-func provenByNode(d *gather.Description) bool {
+func provenByNode(d *gather.Description, violations []Violation) bool {
 	warnOrAuditWithoutInjection := d.KeepsSchedulingFields()
-	if !warnOrAuditWithoutInjection || !isPinned(d) || violatesOnAnyNode(d) {
+	if !warnOrAuditWithoutInjection || !isPinned(d) || violatesOnAnyNode(d, violations) {
 		return false
 	}
 
@@ -118,12 +124,13 @@ type wrongNode struct {
 
 // checkPinnedNode applies the rule. A wrongNode replaces the result of the other rules. nil leaves that result as it
 // is, whether it admits or denies the Pod, and so does not imply that the Pod may use its node.
-func checkPinnedNode(d *gather.Description, passedOtherRules bool) *wrongNode {
-	if !isPinned(d) || !NodeMatters(d) || violatesOnAnyNode(d) {
+func checkPinnedNode(d *gather.Description, violations []Violation) *wrongNode {
+	if !isPinned(d) || !NodeMatters(d) || violatesOnAnyNode(d, violations) {
 		return nil
 	}
 
 	// A Pod that passed the other rules still needs its node checked, except in these two cases.
+	passedOtherRules := len(violations) == 0
 	if passedOtherRules {
 		hasNodeName := d.Pod.Spec.NodeName != ""
 		if hasNodeName && d.Kind == gather.StoredPod && !isOnReservedNode(d) {

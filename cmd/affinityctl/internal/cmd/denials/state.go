@@ -144,7 +144,8 @@ func (p *presentVerdicts) objectState(d *Denial, object string) State {
 	//   - Pods are missing or gated. The Pods that a controller sends may differ from its template.
 	at := slices.IndexFunc(workload.BuiltIn(), func(r workload.Resource) bool { return r.Kind == kind && (!hasGroup || r.Group == group) })
 	isBuiltIn := at >= 0
-	scanShowsReason := source.IsVerdictReason(d.Reason) && !dependsOnCreation(d.Reason)
+	reason := review.Reason(d.Reason)
+	scanShowsReason := reason.IsProblem() && !reason.DependsOnCreation()
 	if !isBuiltIn || !scanShowsReason || lacksPods {
 		return StateUnknown
 	}
@@ -187,10 +188,4 @@ func isStillKeptOff(d *Denial, s *scan.ObjectResult) bool {
 	_, v := s.Review()
 	hasNoNode := v.Facts.KeptOff != nil || (conclusion.Result == diagnose.ResultPending && conclusion.ByPolicy)
 	return d.Verdict == review.Warned && d.Reason == string(review.ClassReserved) && hasNoNode
-}
-
-// dependsOnCreation reports whether a reason is about the Pod that a controller sent, which its
-// template does not show.
-func dependsOnCreation(reason string) bool {
-	return reason == string(review.OwnerBroken) || reason == string(review.BinaryLost)
 }
