@@ -257,7 +257,6 @@ func (a *Audit) addTemplate(found *stageResults, it *admit.Item) {
 	v := it.Review.Verdict
 	group := a.groupFor(diagnose.GroupOf(it.Object.Namespace, v))
 	group.Workloads = append(group.Workloads, Workload{
-		Top:        it.Workload.Object,
 		Kind:       it.Object.Kind,
 		Name:       it.Object.Name,
 		Missing:    it.Missing(),

@@ -78,8 +78,6 @@ type Release struct {
 
 // Workload describes a workload whose missing or future Pods would be denied.
 type Workload struct {
-	// Top is its top-level owner, or the workload itself.
-	Top        inventory.Object          `json:"-"`
 	Kind       string                    `json:"kind"`
 	Name       string                    `json:"name"`
 	Missing    int                       `json:"missing"`        // number of missing Pods; 0 if only future Pods would be denied

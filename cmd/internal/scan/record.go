@@ -137,12 +137,8 @@ type ObjectResult struct {
 	Source string
 	// Outdated is true for a Pod that violates its class, if its replacement would not.
 	Outdated bool
-	// Stranded is true for a Pod that has a volume outside its class.
-	Stranded bool
 	// Missing is the number of Pods that the controller of a template wants and does not have.
 	Missing int
-	// Idle is true for a template whose workload is suspended, finished or scaled to zero.
-	Idle bool
 	// Gated is true for a Pod that has scheduling gates. Its verdict is the one that it would get
 	// when the gates are removed.
 	Gated bool

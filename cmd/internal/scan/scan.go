@@ -51,6 +51,7 @@ func (sc *Scanner) run(ctx context.Context, evaluator *evaluate.Evaluator, in *i
 		Restarts:      restarts,
 		Lookups:       reads,
 		Trials:        simulator,
+		OnNoNodePool:  sc.OnNoNodePool,
 		Releases:      sc.releasesToCheck(),
 		ExtraReleases: sc.ExtraReleases,
 		Explains:      sc.Explains,

@@ -94,13 +94,6 @@ func (l *lookups) RetainedClaims(t *inventory.Controller) ([]string, error) {
 	return l.evaluator.Volumes.Retained(l.ctx, t.Owner, t.Status.ClaimPrefixes(t.Owner.Name))
 }
 
-func (l *lookups) NodePools(pod *corev1.Pod) []string {
-	if l.scanner.NodePools == nil {
-		return nil
-	}
-	return l.scanner.NodePools(pod)
-}
-
 func (l *lookups) Upgrade(release *lineage.Object) inventory.Upgrade {
 	// Ignore a read error. Without the document, ReadUpgrade uses the release from the State, which also shows a
 	// failed upgrade.

@@ -124,11 +124,11 @@ func getStored(ctx context.Context, in *source.Inventory, d *manifest.Document) 
 // merge returns one possible result of a change. stored[i] is the result of getStored for c.applications[i].
 func (c *Change) merge(ctx context.Context, s *state.State, stored []*manifest.Document, variant int) (*merged, error) {
 	merger := &apply.Merger{Variant: variant, Patch: c.options.Patch}
-	policies, warnings, err := check.Changes(ctx, s, c.policies, c.options.Delete, merger)
+	policies, warnings, err := mergePolicies(ctx, s, c.policies, c.options.Delete, merger)
 	if err != nil {
 		return nil, err
 	}
-	rejected, err := check.Rejections(ctx, s, policies)
+	rejected, err := validatePolicies(ctx, s, policies)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,8 @@ func (c *Change) merge(ctx context.Context, s *state.State, stored []*manifest.D
 func (c *Change) describeMisspelled(s *state.State) (warnings []string) {
 	for _, d := range c.policies {
 		kind := d.Object.GroupKind
-		if !check.IsNew(s, &d) || kind == state.AffinityExemption { // an exemption takes effect whatever its name is
+		isStored := existingObject(s, &d) != nil
+		if isStored || kind == state.AffinityExemption { // an exemption takes effect whatever its name is
 			continue
 		}
 

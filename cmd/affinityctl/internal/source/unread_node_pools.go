@@ -2,7 +2,6 @@ package source
 
 import (
 	"slices"
-	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -27,16 +26,8 @@ func (in *Inventory) NodePoolCaveat() string {
 	return ""
 }
 
-// nodePoolLookup returns the function that a scan calls when it finds no NodePool for a Pod. Only then is the
-// NodePoolCaveat printed, because most users may not list NodePools, and most scans do not need them.
-func (in *Inventory) nodePoolLookup() func(*corev1.Pod) []string {
-	warn := sync.OnceFunc(func() {
-		if caveat := in.NodePoolCaveat(); caveat != "" && !in.options.ReportsCaveats {
-			output.Message(in.source.Stderr, "warning: %s", caveat)
-		}
-	})
-	return func(*corev1.Pod) []string {
-		warn()
-		return nil
+func (in *Inventory) warnOfUnreadNodePools() {
+	if caveat := in.NodePoolCaveat(); caveat != "" {
+		output.Message(in.source.Stderr, "warning: %s", caveat)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// untidy adds to twoPools what used to get a link to nothing: a missing class, a denied Pod that was never created, a
-// Pod on a deleted node, and a Tenant without a namespace. It also has Pods for each count of the overview.
+// untidy adds to twoPools references to objects that have no page: a missing class, a denied Pod that was never created,
+// a Pod on a deleted node, and a Tenant without a namespace. It also has Pods for each count of the overview.
 const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, namespace: shop, uid: typo, annotations: {affinity.cozystack.io/class: fsat}},
   spec: {replicas: 1, template: {spec: {containers: [{name: main, image: typo}]}}}}
 ---

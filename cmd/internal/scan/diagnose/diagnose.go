@@ -31,8 +31,6 @@ type Lookups interface {
 	BoundVolume(namespace, claim string) (*corev1.PersistentVolume, error)
 	// RetainedClaims returns the bound claims that a workload keeps even while no Pod uses them.
 	RetainedClaims(*inventory.Controller) ([]string, error)
-	// NodePools returns the node pools that could add a node for a Pod, other than the NodePools of the State.
-	NodePools(*corev1.Pod) []string
 	Upgrade(release *lineage.Object) inventory.Upgrade
 	// HasParent reports whether another release has deployed this one.
 	HasParent(release *lineage.Object) bool
@@ -51,6 +49,8 @@ type Evidence struct {
 	ExtraReleases []*lineage.Object
 	// Explains selects the workloads that the user has asked about, which get further checks. It may be nil.
 	Explains func(workload *lineage.Object) bool
+	// OnNoNodePool is called if no NodePool can add a node for a Pod that needs one. It may be nil.
+	OnNoNodePool func()
 }
 
 // Diagnosis is the output of the diagnose stage: the findings of a scan, and a Summary for each workload.

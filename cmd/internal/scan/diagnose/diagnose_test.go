@@ -7,6 +7,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -17,24 +19,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// nodePools provides the only lookup that Pods without volumes or releases need.
-type nodePools struct {
-	Lookups
-	names []string
-}
-
-func (n nodePools) NodePools(*corev1.Pod) []string { return n.names }
-
 // newInput returns the Input for one Pod of class a on each of the nodes. Each Pod is a workload.
 func newInput(t *testing.T, result restart.Prediction, nodes ...string) Evidence {
 	t.Helper()
-	st, class := state.New(state.Options{}), &v1alpha1.AffinityClass{}
+	st, class := state.New(state.Options{Whole: []schema.GroupKind{state.NodePool}}), &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "a", map[string]v1alpha1.LabelValue{"pool": "a"}
 	if err := st.Set(state.AffinityClass, class); err != nil {
 		t.Fatal(err)
 	}
 	c := inventory.NewCluster(st, inventory.Scenario{Mode: policy.Deny}, time.Time{})
-	in := Evidence{Admission: &admit.Admission{Cluster: c, Inventory: &inventory.Inventory{}}, Restarts: restart.Predictions{}, Lookups: nodePools{}}
+	in := Evidence{Admission: &admit.Admission{Cluster: c, Inventory: &inventory.Inventory{}}, Restarts: restart.Predictions{}}
 	for i, node := range nodes {
 		pod := &inventory.Subject{Object: inventory.PodObject("shop", fmt.Sprint("web-", i)), Node: node, Request: &review.Request{}}
 		it := admit.NewItem(pod, &review.Verdict{Kind: review.Allowed, Reason: review.ContractKept, Facts: review.Facts{Classes: []string{"a"}}})
@@ -55,7 +49,13 @@ func TestRun_Findings(t *testing.T) {
 	pendingNow := func(in *Evidence) {
 		in.Items[0].Node, in.Items[0].Unschedulable, in.Workloads[0].Pending = "", "no node fits", 1
 	}
-	withPool := func(in *Evidence) { in.Lookups = nodePools{names: []string{"default"}} }
+	withPool := func(in *Evidence) {
+		pool := &unstructured.Unstructured{}
+		pool.SetName("default")
+		if err := in.Cluster.State.Set(state.NodePool, pool); err != nil {
+			t.Error(err)
+		}
+	}
 	deniedRecently := func(in *Evidence) {
 		in.Workloads[0].Missing, in.Inventory.Denials = 1, inventory.Events{{Kind: "Pod", Namespace: "shop", Name: "web-0"}: {}}
 	}

@@ -109,12 +109,11 @@ func isOwnedByKarpenter(d *Diagnosis, class *affinityclass.Class) bool {
 	return d.ownedByKarpenter[class]
 }
 
-// matchPools returns the node pools that could add a node for a Pod, and any refusal by Karpenter's NodePools. If no
-// NodePool matches, it returns the pools that the caller of the scan knows.
+// matchPools returns the NodePools that could add a node for a Pod. If there is none, it returns the closest refusal.
 func matchPools(d *Diagnosis, pod *corev1.Pod, volumes ...corev1.NodeSelectorTerm) ([]string, *nodepool.Refusal) {
 	names, refusal := d.nodePools().Match(pod, volumes...)
-	if len(names) == 0 {
-		names = d.Lookups.NodePools(pod)
+	if len(names) == 0 && d.OnNoNodePool != nil {
+		d.OnNoNodePool()
 	}
 	return names, refusal
 }

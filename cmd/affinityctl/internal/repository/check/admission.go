@@ -26,7 +26,7 @@ import (
 // evaluateResource evaluates the kinds that have their own admission rules: classes, exemptions,
 // Namespaces, Tenants, HelmReleases and applications. It returns nil if there is no verdict to report.
 func (c *checker) evaluateResource(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
-	malformed, err := validateAgainstCRD(ctx, document)
+	malformed, err := ValidateAgainstCRD(ctx, document)
 	if malformed != nil || err != nil {
 		return malformed, err
 	}

@@ -29,9 +29,9 @@ var malformedReasons = map[schema.GroupKind]review.Reason{
 	state.AffinityClass: review.ClassMalformed, state.AffinityExemption: ExemptionMalformed, state.Tenant: review.TenantMalformed,
 }
 
-// validateAgainstCRD validates an object against its CRD, as the API server does before it calls the
+// ValidateAgainstCRD validates an object against its CRD, as the API server does before it calls the
 // webhook. It returns a verdict with the API server's code and message, or nil if the object is valid.
-func validateAgainstCRD(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
+func ValidateAgainstCRD(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
 	reason, hasCRD := malformedReasons[document.Object.GroupKind]
 	if !hasCRD {
 		return nil, nil

@@ -41,7 +41,7 @@ const maxAllowedClasses = 256
 
 // validateNamespace returns the denial of an invalid Namespace, or nil if it is valid.
 func validateNamespace(object *lineage.Object) *review.Verdict {
-	broken := validateNamespaceWrite(nil, object)
+	broken := ValidateNamespaceWrite(nil, object)
 	if len(broken) == 0 {
 		return nil
 	}
@@ -61,9 +61,9 @@ func denyNamespace(subject verdict.Subject, namespace *lineage.Object, broken fi
 	return denial
 }
 
-// validateNamespaceWrite returns the reasons for which the API server would reject a Namespace. stored is nil unless the
+// ValidateNamespaceWrite returns the reasons for which the API server would reject a Namespace. stored is nil unless the
 // write is an update.
-func validateNamespaceWrite(stored, object *lineage.Object) (broken field.ErrorList) {
+func ValidateNamespaceWrite(stored, object *lineage.Object) (broken field.ErrorList) {
 	path := field.NewPath("metadata")
 	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
 		broken = append(broken, field.Invalid(path.Child("name"), object.Name, problems[0]))

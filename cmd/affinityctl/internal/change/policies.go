@@ -1,4 +1,4 @@
-package check
+package change
 
 import (
 	"bytes"
@@ -20,19 +20,19 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/config/crd"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file computes the objects that would result from applying the manifests of a proposed policy
-// change.
+// This file computes the classes, exemptions, Tenants, Namespaces and Nodes that would result from a change.
 
-// Changes computes the result of applying the documents to a State, or of deleting them if gone is set.
+// mergePolicies computes the result of applying the documents to a State, or of deleting them if gone is set.
 // The State must keep whole objects. The warnings point out likely typos, which would make the change
 // smaller than intended. An error gives the position of the document.
-func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool, merger *apply.Merger) (changes []scan.Change, warnings []string, err error) {
+func mergePolicies(ctx context.Context, s *state.State, documents []manifest.Document, gone bool, merger *apply.Merger) (changes []scan.Change, warnings []string, err error) {
 	// The documents are loaded into a second State, whose observer records each decoded object as a change.
 	options := s.Options()
 	options.Observe = state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
@@ -80,12 +80,9 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	return changes, append(warnings, ignoredDefaults(s, applied.Policy(), changes)...), nil
 }
 
-// IsNew reports whether a State lacks the object of a document.
-func IsNew(s *state.State, d *manifest.Document) bool { return existingObject(s, d) == nil }
-
 // ignoredDefaults warns about each changed Namespace whose list of allowed classes lacks its default class. Such a
-// default has no effect, so the verdicts say only that the Pods name no class. It skips a Namespace that Rejections
-// reports.
+// default has no effect, so the verdicts say only that the Pods name no class. It skips a Namespace that
+// validatePolicies rejects.
 func ignoredDefaults(stored *state.State, applied *policy.Snapshot, changes []scan.Change) (warnings []string) {
 	for _, change := range changes {
 		if change.Kind != state.Namespace || len(validateNamespaceChange(stored, change)) > 0 {
@@ -134,16 +131,16 @@ func keptSettings(d *manifest.Document, merged client.Object) (kept []string) {
 	return kept
 }
 
-// Rejections returns the reasons for which the API server would reject the changes to a State, such as an invalid mode
-// of a Namespace, or an edit of a selector that was delivered to a HelmRelease.
-func Rejections(ctx context.Context, s *state.State, changes []scan.Change) (rejected []string, err error) {
+// validatePolicies returns the reasons for which the API server would reject the changes to a State, such as an invalid
+// mode of a Namespace, or an edit of a selector that was delivered to a HelmRelease.
+func validatePolicies(ctx context.Context, s *state.State, changes []scan.Change) (rejected []string, err error) {
 	for _, change := range changes {
 		for _, invalid := range validateNamespaceChange(s, change) {
 			rejected = append(rejected, "Namespace "+change.Object.GetName()+": "+invalid.Error())
 		}
 
 		// Of the other kinds, only this project's are validated, because only their CRDs are available offline.
-		// Changes has validated the new objects.
+		// mergePolicies has validated the new objects.
 		before, stored := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object))
 		if !stored || change.Gone || change.Kind.Group != state.AffinityClass.Group {
 			continue
@@ -182,7 +179,7 @@ func validateNamespaceChange(s *state.State, change scan.Change) field.ErrorList
 	if object, exists := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object)); exists {
 		stored = metadataOf(object)
 	}
-	return validateNamespaceWrite(stored, metadataOf(change.Object))
+	return check.ValidateNamespaceWrite(stored, metadataOf(change.Object))
 }
 
 // marshalWithKind returns the JSON of an object with its apiVersion and kind, which list items lack.
@@ -217,7 +214,7 @@ func applyDocument(ctx context.Context, loader *files.Loader, merger *apply.Merg
 		}
 	}
 
-	malformed, err := validateAgainstCRD(ctx, d)
+	malformed, err := check.ValidateAgainstCRD(ctx, d)
 	if err != nil {
 		return err
 	}

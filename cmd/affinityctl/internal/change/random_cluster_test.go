@@ -1,4 +1,4 @@
-package check_test
+package change
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package check_test
+package change
 
 import (
 	"encoding/json"
@@ -18,7 +18,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/apply"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/repository/check"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
@@ -29,7 +28,7 @@ import (
 
 // The predicted impact of a random change to a random cluster must equal the difference between
 // independent evaluations of every Pod, workload and release before and after the change.
-func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
+func TestMergePolicies_PredictionMatchesEvaluation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: evaluates 200 random clusters")
 	}
@@ -117,7 +116,7 @@ func (w *world) applyChange(t *testing.T) (string, func() map[string]string) {
 	} else if labels, ok := w.objects[w.change]["metadata"].(fields)["labels"].(fields); ok && labels[policy.EnforceLabel] == nil && kind == "Namespace" {
 		change[0].JSON = []byte(strings.Replace(string(change[0].JSON), `"labels":{`, `"labels":{"`+policy.EnforceLabel+`":null,`, 1))
 	}
-	changes, _, err := check.Changes(t.Context(), read, change, gone, &apply.Merger{})
+	changes, _, err := mergePolicies(t.Context(), read, change, gone, &apply.Merger{})
 	if err != nil {
 		t.Fatal(err)
 	}
