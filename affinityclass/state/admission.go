@@ -27,7 +27,7 @@ var (
 )
 
 // Admission returns the kinds that admission applies to a new Pod. A State keeps their objects in
-// every Extent. It treats a kind as incomplete until a loader has called SetUnread for it, and for as long as
+// every Extent. It treats a kind as incomplete until a loader has recorded a read of it, and for as long as
 // the latest such call reports an error.
 func Admission() []schema.GroupKind {
 	return []schema.GroupKind{LimitRange, PriorityClass, RuntimeClass}
@@ -180,7 +180,7 @@ func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, name
 	scope := admissionScope{kind, namespace}
 	wholeCluster := admissionScope{kind: kind}
 	wasAttempted := s.admission.read[scope] || s.admission.read[wholeCluster]
-	if !wasAttempted { // SetUnread was not called, so there is no read error to replace
+	if !wasAttempted { // no read was recorded, so there is no read error to replace
 		err = errNotListed
 	}
 

@@ -24,7 +24,7 @@ func TestRuntimeClass_MissingOnlyOnceTheKindIsRead(t *testing.T) {
 	if _, err := s.RuntimeClass("other"); err == nil {
 		t.Error("a class counts as missing although the kind was not listed")
 	}
-	s.SetUnread(state.RuntimeClass, "", nil)
+	s.MarkRead(state.RuntimeClass, "")
 	s.Gone(state.RuntimeClass, types.NamespacedName{Name: "kata"})
 	if class, err := s.RuntimeClass("kata"); class != nil || err != nil {
 		t.Errorf("a deleted class: got %v, %v", class, err)
@@ -34,7 +34,7 @@ func TestRuntimeClass_MissingOnlyOnceTheKindIsRead(t *testing.T) {
 func TestLimitRanges_UnreadUnlessAbsentFromFiles(t *testing.T) {
 	s := state.New(state.Options{})
 	for reason, unread := range map[error]bool{errors.New("forbidden"): true, state.ErrNotInFiles: false, nil: false} {
-		s.SetUnread(state.LimitRange, "", reason)
+		s.RecordRead(state.LimitRange, "", reason)
 		if _, err := s.LimitRanges("shop"); (err != nil) != unread {
 			t.Errorf("after %v: got the error %v", reason, err)
 		}
@@ -42,7 +42,7 @@ func TestLimitRanges_UnreadUnlessAbsentFromFiles(t *testing.T) {
 	huge := &corev1.LimitRange{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "huge"}}
 	huge.Spec.Limits = make([]corev1.LimitRangeItem, 5000)
 	state.Lookup(state.LimitRange).Strip(s.Options(), huge)
-	s.SetUnread(state.LimitRange, "", nil)
+	s.MarkRead(state.LimitRange, "")
 	if err := s.Set(state.LimitRange, huge); err != nil {
 		t.Fatal(err)
 	}

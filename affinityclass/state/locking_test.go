@@ -15,7 +15,7 @@ import (
 func TestState_SlowPreviewDoesNotBlockPolicyUpdates(t *testing.T) {
 	s := New(Options{Extent: Previews})
 	s.Placed(func(*placement.Snapshot) {
-		go s.SetUnread(StorageClass, "", nil)
+		go s.MarkRead(StorageClass, "")
 		go func() {
 			_ = s.Set(Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "new", Labels: map[string]string{"affinity.cozystack.io/enforce": "deny"}}})
 		}()

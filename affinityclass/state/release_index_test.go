@@ -130,7 +130,7 @@ func TestReleases_Deploying(t *testing.T) {
 		}
 	}
 
-	s.SetUnread(HelmRelease, "shop", ErrNotInFiles)
+	s.MarkUnread(HelmRelease, "shop", ErrNotInFiles)
 	if _, err := (Fixed{s}).Deploying(t.Context(), "shop"); !errors.Is(err, ErrNotInFiles) {
 		t.Errorf("with unread HelmReleases: got error %v, want %v", err, ErrNotInFiles)
 	}

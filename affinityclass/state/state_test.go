@@ -68,14 +68,14 @@ func TestFixed_UnreadKindIsAnError(t *testing.T) {
 		if _, err := fixed.Current(context.Background(), "a"); err != nil {
 			t.Fatal(err)
 		}
-		s.SetUnread(kind, "a", reason)
+		s.MarkUnread(kind, "a", reason)
 		if _, err := fixed.Current(context.Background(), "a"); !errors.Is(err, reason) {
 			t.Errorf("%s of namespace a unread: %v", kind, err)
 		}
 		if _, err := fixed.Live(context.Background(), "b", nil); err != nil {
 			t.Errorf("namespace b was read, but got error %v", err)
 		}
-		s.SetUnread(kind, "", reason)
+		s.MarkUnread(kind, "", reason)
 		if _, err := fixed.Live(context.Background(), "b", nil); !errors.Is(err, reason) {
 			t.Errorf("%s unread: %v", kind, err)
 		}

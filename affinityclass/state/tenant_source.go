@@ -179,7 +179,7 @@ func (s *State) SetTenant(tenant *tenantv1.Tenant) error {
 // namespace's other releases sets the same mark again. So the namespace is also added to tenantsKnown, which
 // overrides the mark in UnreadTenants.
 func (s *State) SetTenantsKnown(namespace string) {
-	s.SetUnread(s.options.Tenants.Kind().GroupKind(), namespace, nil) // a nil reason marks the kind as read
+	s.MarkRead(s.options.Tenants.Kind().GroupKind(), namespace)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.tenantsKnown = append(s.tenantsKnown, namespace)

@@ -33,14 +33,24 @@ type unreadKey struct {
 
 type unreadReasons map[unreadKey]error
 
-// SetUnread records why the objects of a kind could not be read in a namespace, or in all
-// namespaces if it is "". A nil reason marks them as read.
-func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error) {
+// MarkRead records that the State has the objects of a kind in a namespace, or in all namespaces if it is "".
+func (s *State) MarkRead(kind schema.GroupKind, namespace string) {
+	s.RecordRead(kind, namespace, nil)
+}
+
+// MarkUnread records why the State lacks the objects of a kind in a namespace, or in all namespaces if it is "".
+func (s *State) MarkUnread(kind schema.GroupKind, namespace string, reason error) {
+	s.RecordRead(kind, namespace, reason)
+}
+
+// RecordRead records the result of an attempt to read a kind. It is like MarkUnread if the attempt has returned an
+// error, and otherwise like MarkRead.
+func (s *State) RecordRead(kind schema.GroupKind, namespace string, err error) {
 	// The placement snapshot tracks for itself which storage and device kinds were read.
 	entry := s.activeKind(kind)
 	isStorageOrDevice := entry != nil && (entry.category == storageKinds || entry.category == deviceKinds)
 	if isStorageOrDevice && namespace == "" {
-		s.withPlacementLock(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
+		s.withPlacementLock(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), err == nil) })
 	}
 
 	s.mu.Lock()
@@ -51,11 +61,11 @@ func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error)
 	if slices.Contains(Admission(), kind) {
 		s.admission.read[admissionScope{kind, namespace}] = true
 	}
-	if reason == nil {
+	if err == nil {
 		delete(s.unread, unreadKey{kind, namespace})
 		return
 	}
-	s.unread[unreadKey{kind, namespace}] = reason
+	s.unread[unreadKey{kind, namespace}] = err
 }
 
 // Unread returns the error for the first of the kinds that could not be read in a namespace, or nil

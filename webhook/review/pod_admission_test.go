@@ -34,7 +34,7 @@ func admissionReviewer(t *testing.T, inject bool, scheduling *nodev1.Scheduling,
 	w.classes = w.classes.WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: inject})
 	w.liveClasses = w.classes
 	objects := state.New(state.Options{})
-	objects.SetUnread(state.LimitRange, "", nil)
+	objects.MarkRead(state.LimitRange, "")
 	if scheduling != nil {
 		class := &nodev1.RuntimeClass{Scheduling: scheduling}
 		class.Name = "kata"

@@ -27,14 +27,13 @@ func (c Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace
 	if apierrors.IsNotFound(err) {
 		return err
 	}
-	// A nil error marks the object as read.
-	into.SetUnread(state.Namespace, namespace, err)
+	into.RecordRead(state.Namespace, namespace, err)
 
 	tenantsErr := c.getTenants(ctx, into, namespace)
 	if _, isTenant := into.Policy().TenantOf(namespace); isTenant && tenantsErr == nil {
 		tenantsErr = c.getAncestors(ctx, into, namespace)
 	}
-	into.SetUnread(into.Options().Tenants.Kind().GroupKind(), namespace, tenantsErr)
+	into.RecordRead(into.Options().Tenants.Kind().GroupKind(), namespace, tenantsErr)
 	return ctx.Err()
 }
 

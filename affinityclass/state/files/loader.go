@@ -213,10 +213,10 @@ func (l *Loader) Lacking(kinds ...schema.GroupKind) {
 
 	for _, kind := range kinds {
 		completeAsDevice := hasDevices && isDeviceKind(kind)
-		var reason error // nil marks the kind as read
-		if l.into.Count(kind) == 0 && !completeAsDevice {
-			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
+		if l.into.Count(kind) > 0 || completeAsDevice {
+			l.into.MarkRead(kind, "")
+		} else {
+			l.into.MarkUnread(kind, "", fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles))
 		}
-		l.into.SetUnread(kind, "", reason)
 	}
 }

@@ -124,7 +124,7 @@ func forbiddenReadScenario(about, resource string) *scenario {
 	w.fault = func(cluster *apiserver.Server, s *state.State) {
 		cluster.Forbid(resource)
 		if resource == "nodes" { // as if the server's live list had failed
-			s.SetUnread(state.Node, "", apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", errors.New("no")))
+			s.MarkUnread(state.Node, "", apierrors.NewForbidden(schema.GroupResource{Resource: resource}, "", errors.New("no")))
 		}
 	}
 	about = "unread " + about
@@ -148,7 +148,7 @@ func failedReadScenarios() []*scenario {
 				return nil
 			})
 			if part == "/nodes" {
-				s.SetUnread(state.Node, "", apierrors.NewInternalError(errors.New("etcd is unavailable")))
+				s.MarkUnread(state.Node, "", apierrors.NewInternalError(errors.New("etcd is unavailable")))
 			}
 		}
 		owned := pod("shop", "db-0", "", unconstrained)

@@ -65,7 +65,7 @@ func (s *Source) LoadForAudit(ctx context.Context, o AuditOptions, keepPods bool
 	// the Pods must be readable.
 	if in.Snapshot != nil {
 		// A release may take its class from valuesFrom, which is not read from a snapshot. Record that as unread.
-		in.State().SetUnread(scan.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
+		in.State().RecordRead(scan.ConfigMap, namespace, in.Snapshot.UnresolvedClasses(namespace))
 		if missing := in.State().Unread(namespace, append(options.Needed, state.AffinityClass, state.Namespace)...); missing != nil {
 			return nil, missing
 		}

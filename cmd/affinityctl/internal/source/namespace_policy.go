@@ -93,12 +93,12 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 		return stricterServerError{namespace}
 	}
 
-	// Reconstruct what the user may not read. SetUnread with nil marks a kind as read.
+	// Reconstruct what the user may not read.
 	if namespaceForbidden {
 		if err := synthesizeNamespace(into, published); err != nil {
 			return err
 		}
-		into.SetUnread(state.Namespace, namespace, nil)
+		into.MarkRead(state.Namespace, namespace)
 	}
 	if tenantsForbidden {
 		if err := synthesizeTenants(into, published); err != nil {
@@ -110,7 +110,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 		if err := synthesizeExemptions(into, namespace, published); err != nil {
 			return err
 		}
-		into.SetUnread(state.AffinityExemption, "", nil)
+		into.MarkRead(state.AffinityExemption, "")
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State, owners *Snaps
 
 	if len(s.Files) > 0 {
 		for _, kind := range append(state.Admission(), state.HelmRelease) {
-			st.SetUnread(kind, "", notInSnapshot(st, kind))
+			st.RecordRead(kind, "", notInSnapshot(st, kind))
 		}
 		return m
 	}
@@ -91,8 +91,7 @@ func (s *Source) NewPodModel(ctx context.Context, st *state.State, owners *Snaps
 // files, and also if NewPodModel could not connect to the cluster.
 func (m *PodModel) isSnapshot() bool { return m.cluster == nil }
 
-// notInSnapshot returns an error if the snapshot has no object of a kind. Passing its nil result to SetUnread marks
-// the kind as read.
+// notInSnapshot returns an error if the snapshot has no object of a kind.
 func notInSnapshot(st *state.State, kind schema.GroupKind) error {
 	if st.Count(kind) > 0 {
 		return nil
@@ -113,7 +112,7 @@ func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
 	// A snapshot without Namespaces may have the whole kind marked as unread, but this Namespace is now known. Clear
 	// the mark. admit reports each Namespace that is still missing.
 	if kind == state.Namespace && m.isSnapshot() {
-		m.state.SetUnread(kind, "", nil)
+		m.state.MarkRead(kind, "")
 	}
 	return m.state.Set(kind, object)
 }

@@ -68,7 +68,7 @@ func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, names
 		class, err := reviewer.ClassFromValues(ctx, request)
 		if err != nil {
 			// The kind ConfigMap stands for every source in valuesFrom, including a Secret.
-			st.SetUnread(scan.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
+			st.MarkUnread(scan.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
 			continue
 		}
 		if class == "" {

@@ -30,14 +30,14 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 	showsTenants := ShowsTenants(s)
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		if showsTenants && OfTenant(namespace) {
-			s.SetUnread(kind.GroupKind(), namespace.Name, lacking)
+			s.MarkUnread(kind.GroupKind(), namespace.Name, lacking)
 		}
 	}
 
 	return func(namespace string) {
 		isNamedLikeTenant := tenantv1.Path(namespace) != nil
 		if namespace == tenantv1.Root || (showsTenants && isNamedLikeTenant) {
-			s.SetUnread(kind.GroupKind(), namespace, lacking)
+			s.MarkUnread(kind.GroupKind(), namespace, lacking)
 		}
 	}
 }
