@@ -45,11 +45,10 @@ func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, n
 		return result.phase, result.limit
 	}
 
-	w, edited := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod)
-	if violatesPolicy := w == nil; violatesPolicy {
-		result = editResult{phase: restart.Pending} // a denied Pod does not run either
+	if edited, satisfiesPolicy := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod); satisfiesPolicy {
+		result = editResult{t.Simulator.TryEdited(edited.Workload, edited.Source), t.Admitted.LimitOf(edited.Source)}
 	} else {
-		result = editResult{t.Simulator.TryEdited(w, edited), t.Admitted.LimitOf(edited)}
+		result = editResult{phase: restart.Pending} // a denied Pod does not run either
 	}
 	t.tried[key] = result
 	return result.phase, result.limit
@@ -61,12 +60,11 @@ func (t trials) FitTogether(edits []advise.Edit) bool {
 	after := *t.Admitted
 	after.Workloads = slices.Clone(after.Workloads)
 	for _, edit := range edits {
-		w, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
-		violatesPolicy := w == nil
-		if violatesPolicy {
+		edited, satisfiesPolicy := admit.Edited(t.ctx, t.evaluator, t.Admitted, edit.Template, edit.Pod)
+		if !satisfiesPolicy {
 			return false
 		}
-		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = w
+		after.Workloads[slices.Index(after.Workloads, edit.Template.Workload)] = edited.Workload
 	}
 
 	t.Admitted = &after

@@ -33,6 +33,20 @@ type Template struct {
 	JobClass string
 	// ClaimTemplates are the volumeClaimTemplates of a StatefulSet.
 	ClaimTemplates []ClaimTemplate
+	// AssumeWrite evaluates a stored Owner as if it were being written again. See AsWritten.
+	AssumeWrite bool
+}
+
+// IsBeingWritten reports whether the template stands for a write that has yet to happen: Owner is a manifest, which has
+// no UID, or AssumeWrite is set. The webhook injects the template of a DaemonSet only in a write. An admission request for
+// an update is a write too, but the request says so, and not its template.
+func (t *Template) IsBeingWritten() bool { return t.AssumeWrite || t.Owner.UID == "" }
+
+// AsWritten returns a copy of the template for which IsBeingWritten is true.
+func (t *Template) AsWritten() *Template {
+	written := *t
+	written.AssumeWrite = true
+	return &written
 }
 
 // Field returns the path in the owner at which a Pod field is set.

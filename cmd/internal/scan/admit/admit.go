@@ -145,7 +145,9 @@ func reviewWithVolumes(ctx context.Context, e *evaluate.Evaluator, in *inventory
 	if len(s.Request.Pod.Spec.Claims) == 0 { // most Pods have no claims, and so need no copy of the Evaluator
 		return reviewSubject(ctx, e, in, s), false
 	}
-	readVolumes = e.ReadsVolumes(func(watched *evaluate.Evaluator) { found = reviewSubject(ctx, watched, in, s) })
+	watched, hasReadVolumes := e.WatchVolumes()
+	found = reviewSubject(ctx, watched, in, s)
+	readVolumes = hasReadVolumes()
 	if readVolumes && !s.IsPod() {
 		reviewOrdinals(ctx, e, found)
 	}

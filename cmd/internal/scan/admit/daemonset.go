@@ -48,10 +48,9 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 	pod.Spec.Tolerations = template.Spec.Tolerations
 	pod.Spec.Tolerations = admittedTolerations(e.State, request, daemonSet.FullSpec)
 
-	// No Pod can refer to a DaemonSet that is not stored. Its Pods count as allowed, and only its template is evaluated.
+	// No Pod can refer to a template that is not stored yet. Its Pods count as allowed, and only the template is evaluated.
 	v := review.Verdict{Kind: review.Allowed}
-	isStored := owner.UID != ""
-	if isStored {
+	if !daemonSet.Request.Template.IsBeingWritten() {
 		// Add the terms for the binary affinity annotation. If that fails, the verdict reports that they are missing.
 		*pod, _ = podrequest.Completed(*pod)
 		v = e.Verdict(ctx, request)
@@ -62,9 +61,8 @@ func reviewDaemonPod(ctx context.Context, e *evaluate.Evaluator, daemonSet *inve
 // verdictOfDaemonPods returns the worst verdict on the Pods of a DaemonSet. It returns ofTemplate, the verdict on
 // its template, if the Pods cannot be evaluated or their verdict is neither better nor worse.
 func verdictOfDaemonPods(ctx context.Context, e *evaluate.Evaluator, daemonSet *inventory.Subject, ofTemplate *review.Verdict) *review.Verdict {
-	isStored := daemonSet.Request.Template.Owner.UID != ""
 	apiServerRejectsPods := ofTemplate.Reason == review.RuntimeClassRejected
-	if !isStored || ofTemplate.Kind == review.Unknown || apiServerRejectsPods {
+	if daemonSet.Request.Template.IsBeingWritten() || ofTemplate.Kind == review.Unknown || apiServerRejectsPods {
 		return ofTemplate
 	}
 

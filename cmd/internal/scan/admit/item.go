@@ -31,7 +31,9 @@ type Item struct {
 	DaemonNodes *DaemonNodes
 	// Redundant is true for a template that adds nothing to that of its controller. Its Workload does not list it.
 	Redundant bool
-	older     bool // it is a Pod of an older revision than its replacement
+	older     bool // it is of an older revision than its Replacement
+	// hasNoPodsYet is true for the edited Pod or template that Edited returns, from which no existing Pod was built.
+	hasNoPodsYet bool
 	// superseded is true for a Pod that got other node constraints from admission or a backup than its replacement gets.
 	superseded bool
 	plugins    *Plugins // of a template; nil if there is no sign of another plugin

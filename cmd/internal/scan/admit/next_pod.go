@@ -127,8 +127,7 @@ func (r *Admission) AdmitNextPod(replica Replica, with Variant) (*corev1.Pod, po
 
 	case podrequest.IsDaemonTemplate(request):
 		// The webhook changes the template of a DaemonSet only when the DaemonSet is written.
-		isBeingWritten := request.Template.Owner.UID == ""
-		webhookMutates = webhookMutates && isBeingWritten
+		webhookMutates = webhookMutates && request.Template.IsBeingWritten()
 		webhookReverts := webhookMutates && reverted != nil
 
 		pod = daemonTemplate(from.Subject)
@@ -210,10 +209,10 @@ func (r *Admission) completePod(pod *corev1.Pod, t *inventory.Controller, replic
 		// other webhooks. That does not hold in these cases:
 		//
 		//   - The sample is of an older revision, or a predicted change replaces its template.
-		//   - Edited has changed the template, and has set older on it. IsOlder would be the wrong test for a
-		//     template, because it is also true if a predicted change applies the template unchanged.
+		//   - The template is a proposed edit.
 		//   - The sample belongs to a DaemonSet, whose controller rewrites the node affinity of each Pod.
-		sameTemplate := !sample.IsOlder() && !replica.Source.older && t.Owner.GroupKind != inventory.DaemonSet
+		isProposed := replica.Source.NextPodSource().hasNoPodsYet
+		sameTemplate := !sample.IsOlder() && !isProposed && t.Owner.GroupKind != inventory.DaemonSet
 		if sameTemplate && t.Owner.GroupKind == inventory.CronJob { // a Job keeps the template that its CronJob had
 			sameTemplate = inventory.IsBuiltFrom(sample.Subject, r.Inventory.ControllersOf(sample.Subject))
 		}

@@ -22,9 +22,7 @@ func (e *Evaluator) DependsOnWriter(ctx context.Context, request *review.Request
 	}
 
 	byAdmin := *request
-	byAdmin.Template = new(*request.Template)
-	byAdmin.Template.Owner = new(*request.Template.Owner)
-	byAdmin.Template.Owner.UID = "" // the template is being written
+	byAdmin.Template = request.Template.AsWritten()
 	byTeam := byAdmin
 	byTeam.Pod.Metadata.Annotations = decoded.WithEntry(request.Pod.Metadata.Annotations, affinityclass.NodeAgentAnnotation, "false")
 

@@ -36,10 +36,10 @@ func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 	return cache
 }
 
-// ReadsVolumes calls run with a copy of the Evaluator, and reports whether any review of that copy has read the volumes
-// of a Pod. The verdict may then not hold for a Pod that has other claims. One verdict can take several reviews, and
-// those that it discards count too.
-func (e *Evaluator) ReadsVolumes(run func(*Evaluator)) bool {
+// WatchVolumes returns a copy of the Evaluator, and a function that reports whether any review of that copy has read the
+// volumes of a Pod. The verdict may then not hold for a Pod that has other claims. One verdict can take several reviews,
+// and those that it discards count too.
+func (e *Evaluator) WatchVolumes() (_ *Evaluator, hasReadVolumes func() bool) {
 	var wasRead atomic.Bool
 	watch := func(original *Evaluator) *Evaluator {
 		watched := *original
@@ -52,8 +52,7 @@ func (e *Evaluator) ReadsVolumes(run func(*Evaluator)) bool {
 	if e.Tenantless != nil {
 		watched.Tenantless = watch(e.Tenantless)
 	}
-	run(watched)
-	return wasRead.Load()
+	return watched, wasRead.Load
 }
 
 // watchedStorage records whether a claim is read. The other reads follow from a claim, or from a template that all
