@@ -3,6 +3,7 @@ package review
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -17,28 +18,40 @@ import (
 // This file evaluates Pods that have not been through admission, as in manifests and templates. The API
 // server's admission plugins run first, then injection, then validation.
 
+// Prediction is what admission would do with a new Pod.
+type Prediction struct {
+	// Result covers both the API server's admission plugins and the webhook.
+	podmodel.Result
+	// Verdict is the webhook's. It is zero if an admission plugin rejects the Pod first.
+	Verdict Verdict
+	// PluginNotes are those of the Notes that are about the admission plugins.
+	PluginNotes []string
+}
+
 // Predict modifies a new Pod as the API server and the mutating webhook would, and reports whether
 // it would be created.
 //
 //   - template locates the Pod in its workload. It is nil for a standalone Pod.
 //   - from supplies the objects that the API server's admission plugins read.
-//   - evaluate returns the verdict on a request that has BeforeMutation set. It is nil if the webhooks are
-//     not called for the Pod's namespace.
-func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate func(*Request) Verdict) podmodel.Result {
-	result := podmodel.Admit(pod, from)
-	if evaluate != nil && result.Rejected == "" {
-		result = applyWebhooks(result, pod, template, evaluate)
+//   - evaluate returns the verdict on a request that has BeforeMutation set.
+func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate func(*Request) Verdict) Prediction {
+	p := Prediction{Result: podmodel.Admit(pod, from)}
+	p.PluginNotes = slices.Clone(p.Notes)
+
+	if p.Rejected == "" {
+		p.Verdict = evaluate(requestBeforeMutation(pod, template))
+		p.Result = applyVerdict(p.Result, pod, &p.Verdict)
 	}
 
 	// Model the ExtendedResourceToleration plugin last, because injection may add the same tolerations.
-	result.AssumeTolerations(pod, from)
-	return result
+	earlierNotes := len(p.Notes)
+	p.AssumeTolerations(pod, from)
+	p.PluginNotes = append(p.PluginNotes, p.Notes[earlierNotes:]...)
+	return p
 }
 
-// applyWebhooks injects the Pod, and returns the result of built-in admission with the verdict added.
-func applyWebhooks(result podmodel.Result, pod *corev1.Pod, template *Template, evaluate func(*Request) Verdict) podmodel.Result {
-	v := evaluate(requestBeforeMutation(pod, template))
-
+// applyVerdict injects the Pod, and returns the result of built-in admission with the verdict added.
+func applyVerdict(result podmodel.Result, pod *corev1.Pod, v *Verdict) podmodel.Result {
 	// Remove an earlier injection, if there is one, and apply the new one.
 	v.Facts.Reverted.Revert(pod)
 	if injection := v.Facts.Injection; injection != nil {
@@ -94,7 +107,7 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 		req.UntrustedRecord = true
 		req.Now = draft.Now
 		return reviewer.withReservedNodes(ctx, *req, reviewer.Template(ctx, req))
-	})
+	}).Result
 }
 
 // withReservedNodes replaces v, the verdict on a template in the mode of its namespace, with a denial if the chart
