@@ -163,7 +163,7 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 			mistake := m.mistake(typ, name)
 			// Edit is the short text for a warning. Only Fix also says which tool manages the object.
 			mistake.Edit = cmp.Or(mistake.Edit, mistake.Fix.Text)
-			mistake.Fix.Text += fixbuilder.SourceOf(m.object, nil)
+			mistake.Fix.Text += fixbuilder.DirectSourceOf(m.object)
 			found = append(found, mistake)
 		}
 	}

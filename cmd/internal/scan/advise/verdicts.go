@@ -93,12 +93,12 @@ func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
 	source := cmp.Or(w.Template(), it)
 
 	if !source.HasFullSpec() || a.Cluster.UnreadNodes() != nil || !a.MayTryClasses() {
-		return w.editable().ChooseClass(choice, nil)
+		return w.editable().WithClasses(choice, nil)
 	}
 
 	search := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, source)
 	if classes := search.FittingClasses(); len(classes) > 0 {
-		return w.editable().ChooseClass(choice, classes)
+		return w.editable().WithClasses(choice, classes)
 	}
 
 	// Its own constraints may rule out every class.
@@ -107,7 +107,7 @@ func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
 	}
 	maps.DeleteFunc(search.Own.Spec.NodeSelector, func(key, _ string) bool { return !fixbuilder.IsPlatformLabel(key) })
 	classes := search.FittingClasses()
-	choice = w.editable().ChooseClass(choice, classes)
+	choice = w.editable().WithClasses(choice, classes)
 	if len(classes) > 0 {
 		choice.Text += ", and remove the node constraints that exclude that class"
 	}

@@ -122,7 +122,7 @@ func (a *adviser) chooseFix(classes []*affinityclass.Class, old string) fix.Fix 
 	// Naming a first class has no effect unless injection or an application's chart applies that class. Without either,
 	// the workload must select the nodes of a class itself.
 	if old == "" && !a.wouldGetNamedClass() && !a.isOfApplication() {
-		return a.workload.ChooseClass(fix.Fix{Field: a.workload.Path(affinityclass.NodeSelectorField)}, classes)
+		return a.workload.SelectNodesOfClass(classes)
 	}
 
 	return a.namingWorkload().ChooseClass(a.exampleNaming(classes[0], old), classes)
