@@ -34,16 +34,14 @@ func ApplyConventions(cmd *cobra.Command) {
 
 	// These steps run in reverse order; see runBefore.
 	f.addNamespaceConventions(cmd)
-	f.useServerSettings(cmd)
+	runBefore(cmd, func([]string) error { return f.loadSettings(cmd) })
 	runBefore(cmd, func([]string) error { return f.checkInstalled(cmd) })
 }
 
 // checkInstalled warns if cmd reads a cluster that lacks the CRDs. The command still runs, because
 // previews and drains work without them.
 func (f *Flags) checkInstalled(cmd *cobra.Command) error {
-	// With --live, check reads a cluster in addition to its files.
-	readsOnlyFiles := len(f.Files) > 0 && !cmd.Flags().Changed("live")
-	if readsOnlyFiles || !connectsAsUser(cmd.Flags()) {
+	if !f.connectsAsUser() {
 		return nil
 	}
 

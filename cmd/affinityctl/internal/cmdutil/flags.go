@@ -39,6 +39,23 @@ type NamespaceFlag struct {
 type Flags struct {
 	*source.Source
 	Format output.Choice
+	// SkipsCluster, if set, reports whether a flag of the command itself, such as --client, keeps it from reading a
+	// cluster with the user's credentials. It is called after the flags are parsed.
+	SkipsCluster func() bool
+
+	// The methods that add flags set these.
+	hasSnapshotFlag bool          // Files is the value of --snapshot
+	usesSettings    bool          // a flag takes its default from the server's settings
+	ruleFlags       []*pflag.Flag // the flags that override the server's rules, sorted by name
+	serverNamespace *string       // the value of --server-namespace, if the command has that flag
+}
+
+func (f *Flags) readsSnapshot() bool { return f.hasSnapshotFlag && len(f.Files) > 0 }
+
+// connectsAsUser reports whether the command reads a cluster with the user's own credentials.
+func (f *Flags) connectsAsUser() bool {
+	skipsCluster := f.SkipsCluster != nil && f.SkipsCluster()
+	return !skipsCluster && !f.readsSnapshot()
 }
 
 // SourceFor returns the source, connected to the standard input and standard error of cmd.
@@ -62,19 +79,15 @@ func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
 // AddSnapshotFlags adds --snapshot, which names files to read instead of a cluster, and the
 // directory flags.
 func (f *Flags) AddSnapshotFlags(cmd *cobra.Command) {
-	f.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	f.hasSnapshotFlag = true
+	cmd.Flags().StringArrayVar(&f.Files, "snapshot", nil, "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	f.AddDirectoryFlags(cmd)
 }
 
 // AddFilenameAlias adds -f and --filename as other names for --snapshot. Only a command that has no
 // other use for files may have them.
 func AddFilenameAlias(cmd *cobra.Command) {
 	cmd.Flags().VarP(cmd.Flags().Lookup("snapshot").Value, "filename", "f", "the same as --snapshot")
-}
-
-// AddFileFlags adds the flag that names the files of the source, and the directory flags.
-func (f *Flags) AddFileFlags(cmd *cobra.Command, name, short, usage string) {
-	cmd.Flags().StringArrayVarP(&f.Files, name, short, nil, usage)
-	f.AddDirectoryFlags(cmd)
 }
 
 // AddDirectoryFlags adds --recursive and --exclude.
@@ -115,9 +128,4 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 		}
 		cmd.Flags().AddFlag(flag)
 	})
-}
-
-// AddSchedulerFlag adds --scheduler-config, for commands that score nodes.
-func AddSchedulerFlag(f *pflag.FlagSet, file *string) {
-	f.StringVar(file, "scheduler-config", "", "KubeSchedulerConfiguration file, - for standard input (default: the server's, or else kube-scheduler's)")
 }

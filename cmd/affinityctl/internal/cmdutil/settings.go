@@ -1,109 +1,103 @@
 package cmdutil
 
 import (
-	"cmp"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/settings"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file makes the admission server's published settings the defaults of a command's flags.
+// The admission server publishes its settings in a ConfigMap, so that a command can decide as the server would. This
+// file adds the flags whose defaults come from those settings. A command that adds any of them reads the settings before
+// it runs, and a flag that the user sets overrides the server's value.
 
-// OverrideAnnotation marks the flags that override the server's settings, which the help and the
+// OverrideAnnotation marks the flags that override the server's rules, which the help and the
 // reference list separately.
 const OverrideAnnotation = "override"
 
-// ruleFlags returns a new set of the flags that override the server's settings. They have the values of published,
-// unless it is nil.
-func ruleFlags(published *settings.Settings) *pflag.FlagSet {
-	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	rules := &state.Options{}
-	rules.AddRules(flags) // binds the flags to the fields of rules, which Apply sets below
-	if published != nil {
-		isSetByUser := func(string) bool { return false } // so that every published value applies
-		published.Apply(rules, isSetByUser)
-	}
-	return flags
-}
+const serverNamespaceFlag = "server-namespace"
 
-// useServerSettings makes cmd read the server's settings before it runs. It also marks the flags of cmd that
-// override them with OverrideAnnotation.
-func (f *Flags) useServerSettings(cmd *cobra.Command) {
-	ruleFlags(nil).VisitAll(func(rule *pflag.Flag) {
-		if flag := cmd.Flags().Lookup(rule.Name); flag != nil {
-			flag.Annotations = map[string][]string{OverrideAnnotation: nil}
-		}
+// AddRuleFlags adds a flag for each setting of the server that affects verdicts.
+func (f *Flags) AddRuleFlags(cmd *cobra.Command) { f.addOverrideFlags(cmd, f.Rules.AddRules) }
+
+// AddScopeFlags adds only those of the rule flags that select the governed namespaces and the source of Tenants.
+func (f *Flags) AddScopeFlags(cmd *cobra.Command) { f.addOverrideFlags(cmd, f.Rules.AddFlags) }
+
+func (f *Flags) addOverrideFlags(cmd *cobra.Command, register func(*pflag.FlagSet)) {
+	f.usesSettings = true
+
+	own := pflag.NewFlagSet("", pflag.ContinueOnError)
+	register(own)
+	own.VisitAll(func(flag *pflag.Flag) {
+		flag.Annotations = map[string][]string{OverrideAnnotation: nil}
+		cmd.Flags().AddFlag(flag)
+		f.ruleFlags = append(f.ruleFlags, flag)
 	})
-	runBefore(cmd, func([]string) error { return f.loadSettings(cmd) })
 }
 
-// loadSettings reads the server's settings if the command uses any, and warns about each flag that
-// contradicts them.
+// AddSchedulerFlag adds --scheduler-config, for commands that score nodes.
+func (f *Flags) AddSchedulerFlag(cmd *cobra.Command, file *string) {
+	f.usesSettings = true
+	cmd.Flags().StringVar(file, "scheduler-config", "", "KubeSchedulerConfiguration file, - for standard input (default: the server's, or else kube-scheduler's)")
+}
+
+// AddServerNamespaceFlag adds --server-namespace. Its default is the namespace that the server publishes.
+func (f *Flags) AddServerNamespaceFlag(cmd *cobra.Command, namespace *string, usage string) {
+	f.usesSettings = true
+	f.serverNamespace = namespace
+	cmd.Flags().StringVar(namespace, serverNamespaceFlag, source.DefaultServerNamespace, usage)
+}
+
+// loadSettings reads the server's settings if the command uses them, and applies them to the flags that are not set.
 func (f *Flags) loadSettings(cmd *cobra.Command) error {
-	flags := cmd.Flags()
 	// Record which flags the user has set, so that the server's settings do not replace them.
 	f.Overrides = map[string]bool{}
-	flags.Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
-
-	// A command uses the settings if it has one of the flags whose default they supply.
-	usesSettings := flags.Lookup("tenant-source") != nil || flags.Lookup("server-namespace") != nil || flags.Lookup("scheduler-config") != nil
-	if !usesSettings {
+	cmd.Flags().Visit(func(flag *pflag.Flag) { f.Overrides[flag.Name] = true })
+	if !f.usesSettings {
 		return nil
 	}
 
-	src := f.SourceFor(cmd)
-	switch {
-	case readsSnapshot(flags):
-		if err := src.LoadSnapshotSettings(); err != nil {
-			return err
-		}
-	case connectsAsUser(flags):
-		if err := src.LoadSettings(cmd.Context()); err != nil {
-			return err
-		}
+	// Both loaders set f.Settings and f.Rules.
+	var err error
+	switch src := f.SourceFor(cmd); {
+	case f.readsSnapshot():
+		err = src.LoadSnapshotSettings()
+	case f.connectsAsUser():
+		err = src.LoadSettings(cmd.Context())
+	}
+	if err != nil {
+		return err
 	}
 	if f.Settings == nil { // the server publishes none, or they could not be read
 		return nil
 	}
 
-	f.WarnOfOverrides(flags)
-
-	// Unless the user has chosen a namespace, use the one that the server publishes.
-	if flag := flags.Lookup("server-namespace"); flag != nil && !flag.Changed {
-		return flag.Value.Set(cmp.Or(f.Settings.Namespace, flag.DefValue))
+	f.WarnOfOverrides()
+	if f.serverNamespace != nil && !f.Overrides[serverNamespaceFlag] && f.Settings.Namespace != "" {
+		*f.serverNamespace = f.Settings.Namespace
 	}
 	return nil
 }
 
-// WarnOfOverrides warns about each flag that contradicts the server's settings, if those were read.
-func (f *Flags) WarnOfOverrides(flags *pflag.FlagSet) {
+// WarnOfOverrides warns about each rule flag that contradicts the server's settings, if those were read.
+func (f *Flags) WarnOfOverrides() {
 	if f.Settings == nil {
 		return
 	}
-	ruleFlags(f.Settings).VisitAll(func(server *pflag.Flag) {
-		flag := flags.Lookup(server.Name)
-		if flag != nil && flag.Changed && flag.Value.String() != server.Value.String() {
-			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, server.Value)
+
+	// Bind a second set of flags to the server's rules, so that both values are formatted alike.
+	var serverRules state.Options
+	serverFlags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	serverRules.AddRules(serverFlags)
+	noFlagIsSet := func(string) bool { return false }
+	f.Settings.Apply(&serverRules, noFlagIsSet)
+
+	for _, flag := range f.ruleFlags {
+		serverValue := serverFlags.Lookup(flag.Name).Value.String()
+		if flag.Changed && flag.Value.String() != serverValue {
+			output.Message(f.Stderr, "warning: --%s overrides the server's value %q, so the server may decide differently", flag.Name, serverValue)
 		}
-	})
-}
-
-// connectsAsUser reports whether a command with these flags reads a cluster with the user's own
-// credentials.
-// It does not if it has --snapshot, --client or --behind-proxy set, or has a --live flag that is off.
-func connectsAsUser(flags *pflag.FlagSet) bool {
-	is := func(name, value string) bool {
-		flag := flags.Lookup(name)
-		return flag != nil && flag.Value.String() == value
 	}
-	return !readsSnapshot(flags) && !is("live", "false") && !is("client", "true") && !is("behind-proxy", "true")
-}
-
-func readsSnapshot(flags *pflag.FlagSet) bool {
-	snapshot, _ := flags.GetStringArray("snapshot") // empty if the command lacks the flag
-	return len(snapshot) > 0
 }

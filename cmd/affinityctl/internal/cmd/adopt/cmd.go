@@ -73,7 +73,7 @@ The exit status is 1 if something must be fixed first, and 4 if a write fails.`,
 	f.BoolVar(&o.Force, "force", false, "go on although a restart may lack room, would preempt Pods, or could not be predicted, and put node agents or cert-manager in deny mode")
 	f.Var(&o.failOn, "fail-on", "findings that cause exit status 1, as in audit (default: whatever stops the next step)")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace to adopt, if there is no argument")
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "not supported: name the namespaces, or select them with -l")
 	return cmd

@@ -52,7 +52,7 @@ is ignored in favour of --mode.`,
 	f.Var(&o.failOn, "fail-on", `findings that cause exit status 1; see "help fail-on"`)
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.AddSnapshotFlags(cmd)
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }

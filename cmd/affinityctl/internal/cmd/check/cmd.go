@@ -59,7 +59,8 @@ without the class of --class, is invalid.`,
 
 func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to check, - for standard input; may be repeated")
+	f.StringArrayVarP(&o.Files, "filename", "f", nil, "file or directory to check, - for standard input; may be repeated")
+	o.AddDirectoryFlags(cmd)
 	f.StringArrayVarP(&o.Kustomizations, "kustomize", "k", nil, "directory of a kustomization to build and check, without remote bases; may be repeated")
 	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
 	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass in addition to its own; may be repeated, to check against each")
@@ -69,7 +70,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors, and fail if no Pod was checked against a class")
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.addChartFlags(cmd)
 	*o.Namespace = metav1.NamespaceDefault
 	o.AddFlags(cmd, "namespace for objects that do not set one")
@@ -89,6 +90,7 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "values file that the platform passes to every chart, such as _cluster; may be repeated")
 	f.StringArrayVar(&o.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
+	o.SkipsCluster = func() bool { return !o.Live }
 }
 
 // validateFlags rejects chart flags without --chart, and connection flags without --live. If several flags
@@ -130,7 +132,7 @@ func (o *command) run(cmd *cobra.Command) error {
 		return err
 	}
 	if !hadSettings { // Run may have found them in the files of --classes
-		o.WarnOfOverrides(cmd.Flags())
+		o.WarnOfOverrides()
 	}
 	if err := o.print(cmd.OutOrStdout(), cmd.ErrOrStderr(), report); err != nil {
 		return err

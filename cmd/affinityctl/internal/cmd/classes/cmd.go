@@ -46,7 +46,7 @@ allowed classes could not. It is 2 if the class does not exist.`,
 	o.AddSnapshotFlags(cmd)
 	cmdutil.AddFilenameAlias(cmd)
 	o.AddAllNamespacesFlag(cmd)
-	o.Rules.AddFlags(cmd.Flags())
+	o.AddScopeFlags(cmd)
 	o.AddFlags(cmd, "show the classes as this namespace sees them")
 	o.FallBackToContextNamespace(cmd, "Pod", "Node")
 	return cmd

@@ -39,7 +39,7 @@ The exit status is 1 only if a snapshot has no Events.`,
 	o.AddSnapshotFlags(cmd)
 	cmdutil.AddFilenameAlias(cmd)
 	o.AddAllNamespacesFlag(cmd)
-	o.Rules.AddRules(cmd.Flags())
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
 	o.FallBackToContextNamespace(cmd, "Event")
 	return cmd

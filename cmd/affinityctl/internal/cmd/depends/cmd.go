@@ -35,7 +35,7 @@ or if the object does not exist.`,
 		RunE:              cmdutil.RunWithObject(o.run),
 	}
 	o.AddSnapshotFlags(cmd)
-	cmdutil.AddSchedulerFlag(cmd.Flags(), &o.SchedulerConfig)
+	o.AddSchedulerFlag(cmd, &o.SchedulerConfig)
 	o.AddFlags(cmd, "namespace of the object")
 	return cmd
 }

@@ -66,8 +66,8 @@ be read or the server has stricter settings.`,
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "export the policy for all governed namespaces")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace for the parameter ConfigMap; tenants must not have write access to it")
-	o.Rules.AddFlags(f)
+	o.AddServerNamespaceFlag(cmd, &o.ServerNamespace, "namespace for the parameter ConfigMap; tenants must not have write access to it")
+	o.AddScopeFlags(cmd)
 	o.AddConnectionFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }

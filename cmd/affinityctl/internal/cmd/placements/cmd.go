@@ -47,7 +47,7 @@ The exit status is 1 if there are no records.`,
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "show the Pods of all namespaces")
 	f.StringVar(&o.Release, "release", "", "only Pods of this HelmRelease")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, which holds the records, unless the server publishes it")
+	o.AddServerNamespaceFlag(cmd, &o.ServerNamespace, "namespace of the server, which holds the records, unless the server publishes it")
 	o.AddSnapshotFlags(cmd)
 	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd

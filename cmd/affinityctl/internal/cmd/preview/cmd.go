@@ -57,10 +57,10 @@ only free resources.`,
 	f.BoolVar(&o.Strict, "strict", false, "fail on unknown or duplicate fields, and exit with status 1 if the snapshot has no Pods")
 	f.StringVar(&o.Profile, "profile", string(placement.KubeScheduler), "scoring profile for Pods: KubeScheduler or LeastLoaded; Machines always use LeastLoaded")
 	f.BoolVar(&o.CountPods, "count-pods", false, "also count Pods in the affinity, spread and load of Machines; Kairon counts only Machines")
-	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
+	o.AddSchedulerFlag(cmd, &o.SchedulerConfig)
 	f.BoolVar(&o.Pending, "pending", false, "preview every Pod and Machine that has no node, in the scheduler's order")
 	f.BoolVar(&o.Elsewhere, "elsewhere", false, "exclude the current node of the named Pod or Machine")
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace for objects that do not set one")
 	return cmd
 }

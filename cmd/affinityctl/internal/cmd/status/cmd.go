@@ -58,9 +58,9 @@ installed.`,
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "read all namespaces, even if -n is set or you may not list them")
-	f.StringVar(&o.ServerNamespace, "server-namespace", DefaultServerNamespace, "namespace of the server, unless the server publishes it")
+	o.AddServerNamespaceFlag(cmd, &o.ServerNamespace, "namespace of the server, unless the server publishes it")
 	o.AddSnapshotFlags(cmd)
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces, or that of the current context if you may not read them)")
 	return cmd
 }

@@ -37,7 +37,7 @@ The exit status is 1 if the snapshot lacks a kind that is needed.`,
 	}
 	o.AddSnapshotFlags(cmd)
 	cmdutil.AddFilenameAlias(cmd)
-	o.Rules.AddFlags(cmd.Flags())
+	o.AddScopeFlags(cmd)
 	o.AddFlags(cmd, "namespace to show if you may not list Tenants")
 	o.AddAllNamespacesFlag(cmd)
 	return cmd

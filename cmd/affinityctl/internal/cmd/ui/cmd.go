@@ -40,10 +40,11 @@ The exit status is 2 if the port is in use.`,
 	f.StringVar(&o.Address, "address", "127.0.0.1", "address to listen on; must be a loopback address unless --behind-proxy is set")
 	f.IntVar(&o.Port, "port", 0, "port to listen on (default: a free port)")
 	f.BoolVar(&o.BehindProxy, "behind-proxy", false, "use only the bearer token of each request to read the cluster")
+	o.SkipsCluster = func() bool { return o.BehindProxy }
 	f.StringArrayVar(&o.Hosts, "host", nil, "accepted Host header, as HOST or HOST:PORT, with --behind-proxy; may be repeated (default: any)")
-	const noShorthand = ""
-	o.AddFileFlags(cmd, "snapshot", noShorthand, "file or directory to read instead of a cluster; may be repeated")
-	o.Rules.AddRules(f)
+	o.AddSnapshotFlags(cmd)
+	f.Lookup("snapshot").Usage = "file or directory to read instead of a cluster; may be repeated" // not standard input
+	o.AddRuleFlags(cmd)
 	o.AddConnectionFlags(cmd, "namespace to show first (default: all namespaces, or your own if you may not read them)")
 	o.AddAllNamespacesFlag(cmd)
 	return cmd

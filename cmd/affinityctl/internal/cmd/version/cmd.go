@@ -34,7 +34,8 @@ verdicts may differ too.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.ClientOnly, "client", false, "print the client version only, without contacting a cluster")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, unless the server publishes it")
+	o.SkipsCluster = func() bool { return o.ClientOnly }
+	o.AddServerNamespaceFlag(cmd, &o.ServerNamespace, "namespace of the server, unless the server publishes it")
 
 	// The connection flags include --namespace, which this command does not use. It gets no usage text, and is hidden.
 	o.AddConnectionFlags(cmd, "")

@@ -51,7 +51,7 @@ exist. It is 4 if the verdict is Unknown.`,
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:ci:deployer")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.AddSnapshotFlags(cmd)
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace of the object, and of objects in files that do not set one")
 	return cmd
 }

@@ -53,7 +53,7 @@ the named object does not exist.`,
 	f.StringVar(&o.Filter.Verdict, "verdict", "", "only workloads and releases with this verdict: NotGoverned (no class), Allowed, Warned, Denied or Unknown")
 	f.StringVar(&o.Filter.Node, "node", "", "only workloads and releases with Pods on this node; also lists those Pods")
 	o.AddSnapshotFlags(cmd)
-	o.Rules.AddRules(f)
+	o.AddRuleFlags(cmd)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a RELEASE)")
 	// If the arguments name a HelmRelease, -A selects the namespace that has it.
 	o.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
