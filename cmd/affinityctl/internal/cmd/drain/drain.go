@@ -100,8 +100,20 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	notes := slices.Concat(coverageNotes, output.MapSlice(modeNotes, output.Note.String), limitNotes, predictor.Notes())
 	report := newReport(simulation, predictor.Unreplaced, classes, notes)
 	report.EmptyDir = disruption.EmptyDirPods(candidate)
-	report.conclude(simulation, newDrainedOverlay(loaded.Placement(), simulation, candidate, scheduler), predictor, unread)
+	report.cautions = placeholderCautions(simulation)
 
+	// 6. Decide whether the drain can go ahead. If a placeholder cannot secure room for the Pods, one simulated order is
+	// not enough. They must fit in every order.
+	causes := report.findCauses(simulation, predictor, unread)
+	if len(report.cautions) > 0 && isCertain(causes) {
+		drained := newDrainedOverlay(loaded.Placement(), simulation, candidate, scheduler)
+		causes = append(causes, contentionCauses(simulation, drained)...)
+	}
+	report.Certain = isCertain(causes)
+	report.Summary.Causes = disruption.GroupCauses(causes)
+	report.Summary.Headline = report.headline(report.Summary.Causes)
+
+	// 7. Add the notes. Missing input that is a cause is not repeated.
 	inputNotes := slices.DeleteFunc(slices.Concat(coverageNotes, limitNotes), func(note string) bool { return slices.Contains(unread, note) })
 	report.Summary.Notes = slices.Concat(report.cautions, report.placeholderNotes(simulation, predictor), modeNotes,
 		output.NewNotes(caveats(simulation), inputNotes, predictor.Remarks()))
