@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
 spec:
   failurePolicy: Ignore
   paramKind:
@@ -103,7 +103,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.16.0"
+    app.kubernetes.io/version: "0.17.0"
     webhook.affinity.cozystack.io/role: enforcement
 spec:
   policyName: affinity-webhook-wait-for-server
