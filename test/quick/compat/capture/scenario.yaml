@@ -114,6 +114,16 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: unlabelled}
 ---
+apiVersion: v1
+kind: Namespace
+metadata: {name: team}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: team, namespace: team}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}
+subjects: [{kind: User, name: team}]
+---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityExemption
 metadata: {name: importers}
