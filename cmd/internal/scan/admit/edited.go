@@ -46,8 +46,8 @@ func Edited(ctx context.Context, e *evaluate.Evaluator, r *Admission, source *It
 
 	// 3. Copy the source, with the new request and its review.
 	edited := new(*source)
-	edited.Subject = new(*source.Subject)
-	edited.Subject.Request = &request
+	edited.Subject = new(*source.Subject) // Request is a field of the embedded Subject
+	edited.Request = &request
 	edited.Review = reviewed
 	edited.Replacement = edited
 	edited.hasNoPodsYet = true
