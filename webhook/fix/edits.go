@@ -73,7 +73,10 @@ func MergePatch(fields map[string]any) string {
 
 // And returns one fix that makes both changes. It has a Patch if both patch the same object.
 func (f Fix) And(next Fix) Fix {
-	both := Fix{Kind: f.Kind, Actor: f.Actor, Text: f.Text + ", and " + next.Text, Object: f.Object, Field: f.Field, ClassPlace: f.ClassPlace}
+	both := Fix{
+		Kind: f.Kind, Actor: f.Actor, Text: f.Text + ", and " + next.Text,
+		Object: f.Object, Field: f.Field, ClassPlace: f.ClassPlace, SelectsNodes: f.SelectsNodes,
+	}
 	patch, err := jsonpatch.MergeMergePatches([]byte(f.Patch), []byte(next.Patch)) // fails if either has no patch
 	if err == nil && f.Object == next.Object {
 		both.Patch = string(patch)

@@ -22,6 +22,8 @@ type Fix struct {
 	// ClassPlace is set if the fix names a class in an annotation. It says in words which annotation that is, because Field
 	// is only the path of the map.
 	ClassPlace string `json:"-"`
+	// SelectsNodes is set if the fix chooses a class by copying its selector, instead of naming it.
+	SelectsNodes bool `json:"-"`
 	// Patch is the edit as a JSON merge patch of Object. A Pod or a Job must be created again with it.
 	// A patch from a verdict is untested, and is meant for a manifest. For a workload in a cluster, a scan sets Patch
 	// only if a simulation shows that all Pods of the workload would run with it.

@@ -73,14 +73,12 @@ func (w Workload) SelectNodesOfClass(classes []*affinityclass.Class) fix.Fix {
 
 	field := w.Path(affinityclass.NodeSelectorField)
 	text := "select the nodes of a class in " + field + ": " + w.listOrCommand(selectors)
-	return w.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text}, nil)
+	return w.Edit(fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, Field: field, Text: text, SelectsNodes: true}, nil)
 }
 
 // WithClasses returns choice, a fix of the kind fix.ChooseClass, with another list of classes.
 func (w Workload) WithClasses(choice fix.Fix, classes []*affinityclass.Class) fix.Fix {
-	editsNodeSelector := choice.Field == w.Path(affinityclass.NodeSelectorField)
-	editsUnknownTemplate := choice.Field == "" && choice.Object == w.Object // Edit has removed the field
-	if editsNodeSelector || editsUnknownTemplate {
+	if choice.SelectsNodes {
 		return w.SelectNodesOfClass(classes)
 	}
 	return w.ChooseClass(choice, classes)
