@@ -22,7 +22,7 @@ import (
 type Prediction struct {
 	// Result covers both the API server's admission plugins and the webhook.
 	podmodel.Result
-	// Verdict is the webhook's. It is zero if an admission plugin rejects the Pod first.
+	// Verdict is the webhook's. It is zero if the webhook is not called, or an admission plugin rejects the Pod first.
 	Verdict Verdict
 	// PluginNotes are those of the Notes that are about the admission plugins.
 	PluginNotes []string
@@ -33,12 +33,13 @@ type Prediction struct {
 //
 //   - template locates the Pod in its workload. It is nil for a standalone Pod.
 //   - from supplies the objects that the API server's admission plugins read.
-//   - evaluate returns the verdict on a request that has BeforeMutation set.
+//   - evaluate returns the verdict on a request that has BeforeMutation set. It is nil if the webhooks are
+//     not called for the Pod's namespace.
 func Predict(pod *corev1.Pod, template *Template, from podmodel.Source, evaluate func(*Request) Verdict) Prediction {
 	p := Prediction{Result: podmodel.Admit(pod, from)}
 	p.PluginNotes = slices.Clone(p.Notes)
 
-	if p.Rejected == "" {
+	if evaluate != nil && p.Rejected == "" {
 		p.Verdict = evaluate(requestBeforeMutation(pod, template))
 		p.Result = applyVerdict(p.Result, pod, &p.Verdict)
 	}

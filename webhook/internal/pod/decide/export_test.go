@@ -2,10 +2,10 @@ package decide
 
 import "github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 
-// RuleReasons is ruleReasons.
+// RuleReasons exports the table for TestRule_EachHasReason.
 var RuleReasons = ruleReasons
 
-// PodWithViolation is Pod, if findViolations also applied a rule that the Pod violates.
+// PodWithViolation decides like Pod, but adds a violation of the given rule.
 func PodWithViolation(d *gather.Description, rule Rule) Decision {
 	violations, class := findViolations(d)
 	return decideOn(d, findingFor(d, append(violations, Violation{Rule: rule}), class))
