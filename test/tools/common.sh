@@ -1,6 +1,6 @@
 # Helper functions that the scripts in this directory source.
-# The module devtools keeps the dependencies of the small tools out of the project's go.mod. Helm,
-# helm-unittest and golangci-lint have a module each, because they have many dependencies, and some conflict.
+# The module devtools keeps the dependencies of the small tools out of the project's go.mod. Helm and
+# helm-unittest have a module each, because they have many dependencies, and some conflict.
 
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$tools/../.." && pwd)
@@ -26,10 +26,6 @@ build_deadcode() {
 
 build_gotestsum() {
 	build devtools gotest.tools/gotestsum gotestsum 2
-}
-
-build_golangci_lint() {
-	build lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint golangci-lint 4
 }
 
 build_helm() {
