@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"io"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -50,63 +48,6 @@ func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 		objects = append(objects, found...)
 	}
 	return objects, nil
-}
-
-// Rendered returns the objects that the given templates of the server's chart produce. The values
-// override LabelledOnly, and each has the syntax of helm's --set.
-func Rendered(ctx context.Context, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
-	return Options{Values: values}.Render(ctx, templates...)
-}
-
-// Render is Rendered with the ValuesFiles and Values of the options.
-func (o Options) Render(ctx context.Context, templates ...string) ([]*unstructured.Unstructured, error) {
-	root, err := controlplane.Root()
-	if err != nil {
-		return nil, err
-	}
-	if !o.ChartDefaults {
-		o.ValuesFiles = append([]string{LabelledOnly}, o.ValuesFiles...)
-	}
-	return o.renderChart(ctx, filepath.Join(root, "charts", Server), templates)
-}
-
-// RenderedChart is Rendered for the chart in any directory or archive. The values override that chart's defaults.
-func RenderedChart(ctx context.Context, chart string, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
-	return Options{Values: values}.renderChart(ctx, chart, templates)
-}
-
-func (o Options) renderChart(ctx context.Context, chart string, templates []string) ([]*unstructured.Unstructured, error) {
-	helm, err := controlplane.Binary("helm")
-	if err != nil {
-		return nil, err
-	}
-	root, err := controlplane.Root()
-	if err != nil {
-		return nil, err
-	}
-
-	args := []string{"template", Server, chart, "--namespace", Namespace}
-	for _, file := range o.ValuesFiles {
-		if !filepath.IsAbs(file) {
-			file = filepath.Join(root, file)
-		}
-		args = append(args, "--values", file)
-	}
-	for _, value := range o.Values {
-		args = append(args, "--set", value)
-	}
-	for _, template := range templates {
-		args = append(args, "--show-only", "templates/"+template)
-	}
-
-	var stderr bytes.Buffer
-	command := exec.CommandContext(ctx, helm, args...)
-	command.Stderr = &stderr
-	text, err := command.Output()
-	if err != nil {
-		return nil, fmt.Errorf("render the chart: %w: %s", err, bytes.TrimSpace(stderr.Bytes()))
-	}
-	return decodeObjects("the chart", bytes.NewReader(text))
 }
 
 func readManifest(file string) ([]*unstructured.Unstructured, error) {

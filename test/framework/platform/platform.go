@@ -36,21 +36,16 @@ func init() {
 	utilruntime.Must(tenantv1.AddToScheme(scheme.Scheme))
 }
 
-// Options configures an installation. The zero value runs one server with the values in LabelledOnly.
+// Options configures an installation. The zero value runs one server with the chart's default values.
 type Options struct {
+	// Values are chart values, in the syntax of helm's --set. The roles, the policies, the webhook configurations and
+	// the server's flags and configuration come from the chart with these values.
+	Values []string
+	// ValuesFiles are files of chart values, which Values override.
+	ValuesFiles []string
+
 	Flags []string // appended to the server's flags; the last of two equal flags wins
 	Env   []string // extra environment of the server process
-	// URL, if set, replaces the server's address in the webhook configurations, for example to put a
-	// proxy in between.
-	URL string
-	// Values are chart values, in the syntax of helm's --set. Install takes the roles, the policies, the
-	// webhook configurations and the server's flags and configuration from the chart with these values.
-	Values []string
-	// ValuesFiles are files of chart values, which Values override. A relative path starts at the
-	// repository's root.
-	ValuesFiles []string
-	// ChartDefaults leaves out LabelledOnly, which otherwise comes before ValuesFiles.
-	ChartDefaults bool
 }
 
 // Platform is an installed affinity webhook.
@@ -61,36 +56,48 @@ type Platform struct {
 	Client client.Client
 	// URL, Probes and Metrics are the URLs of the server's webhook, probe and metrics endpoints.
 	URL, Probes, Metrics string
-	certificates         string
+
+	options      Options
+	certificates string
 }
 
 // Install installs everything and waits until the API server calls the webhook.
 func Install(ctx context.Context, cp *controlplane.ControlPlane, options Options) (*Platform, error) {
-	p, err := Prepare(ctx, cp)
+	p, err := Prepare(ctx, cp, options)
 	if err != nil {
 		return nil, err
 	}
-	if options.ChartDefaults || len(options.Values) > 0 || len(options.ValuesFiles) > 0 {
-		return p, p.installValues(ctx, options)
-	}
-	if err := p.Serve(ctx, options); err != nil {
-		return nil, err
-	}
-	url := p.URL
-	if options.URL != "" {
-		url = options.URL
-	}
-	return p, p.Webhooks(ctx, url)
+	return p, p.Start(ctx)
 }
 
-// Prepare is Install without the server and the webhook configurations, for tests that set those up
-// themselves.
-func Prepare(ctx context.Context, cp *controlplane.ControlPlane) (*Platform, error) {
-	p := &Platform{ControlPlane: cp, certificates: filepath.Join(cp.Dir(), "serving")}
+// Prepare is Install without the server and the webhook configurations. Start adds both, or Serve and Webhooks one each.
+func Prepare(ctx context.Context, cp *controlplane.ControlPlane, options Options) (*Platform, error) {
+	p := &Platform{ControlPlane: cp, options: options, certificates: filepath.Join(cp.Dir(), "serving")}
 	if err := p.connect(); err != nil {
 		return nil, err
 	}
 	return p, p.installPrerequisites(ctx)
+}
+
+// Start starts the server, and waits until the API server calls it.
+func (p *Platform) Start(ctx context.Context) error {
+	if err := p.Serve(ctx); err != nil {
+		return err
+	}
+	return p.Webhooks(ctx, p.URL)
+}
+
+// Upgrade restarts the server with other options, and applies the chart with their values. Unlike
+// helm upgrade, it has a short outage and deletes no object.
+func (p *Platform) Upgrade(ctx context.Context, options Options) error {
+	if err := p.ControlPlane.Terminate(Server); err != nil {
+		return err
+	}
+	p.options = options
+	if err := p.applyRolesAndPolicies(ctx); err != nil {
+		return err
+	}
+	return p.Start(ctx)
 }
 
 func (p *Platform) connect() error {
@@ -121,14 +128,18 @@ func (p *Platform) installPrerequisites(ctx context.Context) error {
 		}
 	}
 
-	objects, err := Rendered(ctx, nil, "rbac/*", "readers/*", "policy/*")
-	if err != nil {
-		return err
-	}
-	if err := p.Apply(ctx, objects...); err != nil {
+	if err := p.applyRolesAndPolicies(ctx); err != nil {
 		return err
 	}
 	return p.waitForCRDs(ctx)
+}
+
+func (p *Platform) applyRolesAndPolicies(ctx context.Context) error {
+	objects, err := p.options.Render(ctx, "rbac/*", "readers/*", "policy/*")
+	if err != nil {
+		return err
+	}
+	return p.Apply(ctx, objects...)
 }
 
 // Webhooks applies the webhook configurations for a server at url, and waits until the API server
@@ -142,7 +153,7 @@ func (p *Platform) Webhooks(ctx context.Context, url string) error {
 
 // Configure is Webhooks without the wait, for a server that is not running.
 func (p *Platform) Configure(ctx context.Context, url string) error {
-	objects, err := Rendered(ctx, nil, "webhook/*")
+	objects, err := p.options.Render(ctx, "webhook/*")
 	if err != nil {
 		return err
 	}

@@ -20,20 +20,35 @@ import (
 const Account = "system:serviceaccount:" + Namespace + ":affinity-webhook"
 
 // Serve starts the server and waits until it is ready.
-func (p *Platform) Serve(ctx context.Context, options Options) error {
+func (p *Platform) Serve(ctx context.Context) error {
 	if err := p.Issue(time.Time{}); err != nil {
 		return err
 	}
-	process, err := p.Process(Server, options)
+	process, err := p.Process(ctx, Server, p.options)
 	if err != nil {
 		return err
 	}
 	return p.ControlPlane.Run(ctx, process)
 }
 
-// Process returns the definition of a server process on free ports, and sets URL, Probes and
-// Metrics to them. Use different names to run several replicas.
-func (p *Platform) Process(name string, options Options) (controlplane.Process, error) {
+// Process returns the definition of a server process on free ports, with the flags that the chart has for the options.
+// It sets URL, Probes and Metrics to those ports. Use different names to run several replicas.
+func (p *Platform) Process(ctx context.Context, name string, options Options) (controlplane.Process, error) {
+	process, err := p.LocalProcess(name)
+	if err != nil {
+		return controlplane.Process{}, err
+	}
+	if err := options.configure(ctx, &process, filepath.Join(p.ControlPlane.Dir(), name+"-config.yaml")); err != nil {
+		return controlplane.Process{}, err
+	}
+	process.Args = append(process.Args, options.Flags...)
+	process.Env = append(process.Env, options.Env...)
+	return process, nil
+}
+
+// LocalProcess is Process with only the flags that a server needs outside a Pod. It is for tests that take the other
+// flags from an installed Deployment.
+func (p *Platform) LocalProcess(name string) (controlplane.Process, error) {
 	binary, err := controlplane.Binary(Server)
 	if err != nil {
 		return controlplane.Process{}, err
@@ -61,8 +76,8 @@ func (p *Platform) Process(name string, options Options) (controlplane.Process, 
 		flags = append(flags, "--client-ca="+ca)
 	}
 	return controlplane.Process{
-		Name: name, Path: binary, Args: append(flags, options.Flags...),
-		Env:   append([]string{"KUBECONFIG=" + kubeconfig}, options.Env...),
+		Name: name, Path: binary, Args: flags,
+		Env:   []string{"KUBECONFIG=" + kubeconfig},
 		Ready: controlplane.HTTPReady(p.Probes+"/readyz", p.ControlPlane.CA()),
 	}, nil
 }

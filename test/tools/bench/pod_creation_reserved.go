@@ -49,7 +49,8 @@ func (c *creationCluster) measureReservedNodes(ctx context.Context, pods int) er
 
 // reserveNodes installs the webhook entries, and waits until they deny a Pod that tolerates the last taint.
 func (c *creationCluster) reserveNodes(ctx context.Context, namespace string, taints []string) error {
-	configurations, err := platform.Rendered(ctx, append(platform.ReservedNodes(taints...), "excludedNamespaces={"+noAdmission+"}"), "webhook/validating.yaml")
+	values := append([]string{platform.LabelledOnly, "excludedNamespaces={" + noAdmission + "}"}, platform.ReservedNodes(taints...)...)
+	configurations, err := platform.Rendered(ctx, values, "webhook/validating.yaml")
 	if err == nil {
 		err = c.platform.Point(ctx, c.platform.URL, configurations...)
 	}

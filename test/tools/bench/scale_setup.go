@@ -60,7 +60,7 @@ type scaleCluster struct {
 func (c *scaleCluster) pods() int { return c.placed[0] + c.placed[1] }
 
 func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scaleCluster, error) {
-	p, err := platform.Prepare(ctx, cp)
+	p, err := platform.Prepare(ctx, cp, platform.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -70,25 +70,18 @@ func newScaleCluster(ctx context.Context, cp *controlplane.ControlPlane) (*scale
 		}
 	}
 	c := &scaleCluster{platform: p}
-	return c, c.install(ctx, platform.DefaultInstallation())
+	return c, c.install(ctx)
 }
 
-// install is like platform.Install, but keeps the server's process, so that it can restart with another environment.
-func (c *scaleCluster) install(ctx context.Context, options platform.Options) error {
+// install is like Platform.Start, but keeps the server's process, so that it can restart with another environment.
+func (c *scaleCluster) install(ctx context.Context) error {
 	p := c.platform
-	prerequisites, err := options.Render(ctx, "rbac/*", "policy/*", "readers/*")
+	prerequisites, err := platform.Rendered(ctx, nil, "rbac/*", "policy/*", "readers/*")
 	if err != nil {
-		return err
-	}
-	if err := p.Apply(ctx, prerequisites...); err != nil {
 		return err
 	}
 
-	flags, err := p.ChartFlags(ctx, options)
-	if err != nil {
-		return err
-	}
-	if c.server, err = p.Process(platform.Server, platform.Options{Flags: flags, Env: chartEnv}); err != nil {
+	if c.server, err = p.Process(ctx, platform.Server, platform.Options{}); err != nil {
 		return err
 	}
 	if err := p.Issue(time.Time{}); err != nil {
@@ -98,7 +91,7 @@ func (c *scaleCluster) install(ctx context.Context, options platform.Options) er
 		return err
 	}
 
-	webhooks, err := options.Render(ctx, "webhook/*")
+	webhooks, err := platform.Rendered(ctx, nil, "webhook/*")
 	if err != nil {
 		return err
 	}

@@ -19,9 +19,6 @@ import (
 
 const namespace = "bench"
 
-// chartEnv is the environment that the chart sets for the server.
-var chartEnv = []string{"MEMORY_LIMIT=536870912"}
-
 func classOfZone(zone string) *v1alpha1.AffinityClass {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: zone}}
 	class.Spec.NodeSelector = map[string]string{corev1.LabelTopologyZone: zone}

@@ -1,8 +1,11 @@
 package main
 
+import "github.com/cozystack/affinityclass/test/framework/platform"
+
 // longTour shows Flux releases, tenants and binary affinity.
 func longTour() tour {
-	return tour{nodes: nodes(), needsFlux: true, suggestions: longSuggestions, steps: []step{
+	labelledOnly := platform.Options{Values: []string{platform.LabelledOnly}}
+	return tour{nodes: nodes(), installation: labelledOnly, needsFlux: true, suggestions: longSuggestions, steps: []step{
 		injectionStep(), nodesStep(), releaseStep(), correctChartStep(), incorrectChartStep(),
 		missingClassStep(), retryStep(), ownerClassStep(), operatorStep(), failedReleaseStep(),
 		tenantStep(), classChoiceStep(), allowedClassesStep(), twoZoneClassStep(), classChangeStep(), classInUseStep(),

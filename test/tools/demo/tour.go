@@ -37,11 +37,11 @@ func chooseTour(name, valuesFile string) (tour, error) {
 	if _, err := os.ReadFile(path); err != nil {
 		return tour{}, fmt.Errorf("-values: %w", err)
 	}
-	chosen.installation = platform.Options{ChartDefaults: true, ValuesFiles: []string{path}}
+	chosen.installation = platform.Options{ValuesFiles: []string{path}}
 	return chosen, nil
 }
 
 // emptyTour has the server and the nodes of the short tour, but no classes or workloads.
 func emptyTour() tour {
-	return tour{nodes: shortTour().nodes, installation: platform.DefaultInstallation()}
+	return tour{nodes: shortTour().nodes}
 }

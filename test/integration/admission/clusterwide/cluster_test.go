@@ -35,12 +35,7 @@ func init() { ctrllog.SetLogger(logr.Discard()) }
 
 func start(t *testing.T, values ...string) cluster {
 	t.Helper()
-	return startWith(t, platform.Options{Values: values})
-}
-
-func startWith(t *testing.T, options platform.Options) cluster {
-	t.Helper()
-	installed, err := platform.Install(t.Context(), controlplane.ForTest(t, controlplane.Options{}), options)
+	installed, err := platform.Install(t.Context(), controlplane.ForTest(t, controlplane.Options{}), platform.Options{Values: values})
 	objects.Must(t, err)
 	c := cluster{installed}
 	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{node("general", "general"), node("spare", "spare"), node("gpu", "gpu")}))

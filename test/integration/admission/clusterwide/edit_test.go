@@ -13,13 +13,12 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // The edit falls between the mutation and the validation of a Pod. kubectl and the ReplicaSet controller must send the
 // Pod again without reporting an error.
 func TestClassEdit_DeniesNoValidPod(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	edits := c.startEditingWebhook(t)
 
 	for mode, labels := range map[string]string{

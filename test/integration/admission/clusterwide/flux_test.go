@@ -37,7 +37,7 @@ func TestFlux_InjectedDaemonSetKeepsItsPods(t *testing.T) {
 		daemonSet = "kubectl get -n edge daemonset/ingress -o jsonpath={.metadata.generation},{.spec.template.spec.containers[0].image},{.spec.template.spec.tolerations[*].key}"
 		events    = "kubectl get events -n flux"
 	)
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	objects.Must(t, charts.Run(t.Context(), c.ControlPlane, "test/integration/admission/clusterwide/testdata/charts"))
 	c.createNamespace(t, "flux", "")
 	c.expect(t, 0, "patched", "", `kubectl patch affinityclass gpu --type=merge -p {"spec":{"exclusive":{"namespaces":["edge"]}}}`)

@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // The program forceapply uses Flux's real ssa package.
 func TestFlux_ForcedApplyDeletesNothingThatWeReject(t *testing.T) {
 	const identity = "kubectl get -f - -o jsonpath={.metadata.uid}{.metadata.deletionTimestamp}"
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "apps", "labels: {affinity.cozystack.io/enforce: deny}")
 
 	shop := func(mode, allowed, defaultClass string) string {

@@ -52,7 +52,7 @@ func (c cluster) prolongBackoff(t *testing.T, kind, namespace, name string) *met
 }
 
 func TestLateClass_StartsTheWaitingWorkloads(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	edge := node("edge", "edge")
 	edge.Taints = []corev1.Taint{{Key: "edge", Effect: corev1.TaintEffectNoSchedule}}
 	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{edge}))

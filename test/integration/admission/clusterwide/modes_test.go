@@ -14,12 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // Each namespace has the name of its mode.
 func TestModes_DefaultInstallation(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "standard", "")
 	for _, mode := range []string{"warn", "audit", "deny"} {
 		c.createNamespace(t, mode, "labels: {affinity.cozystack.io/enforce: "+mode+"}")

@@ -9,7 +9,7 @@ import (
 )
 
 func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "guest", "")
 	c.createNamespace(t, "confined", "annotations: {affinity.cozystack.io/allowed-classes: spare}")
 	for _, line := range []string{

@@ -5,11 +5,10 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 func TestPools_SharedTaintAndSelfService(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	open := node("open", "gpu")
 	open.Labels = map[string]string{"model": "small"}
 	objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{open}))

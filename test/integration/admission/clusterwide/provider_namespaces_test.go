@@ -2,15 +2,10 @@ package clusterwide_test
 
 import (
 	"testing"
-
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 func TestProviderNamespaces_DefaultInstallation(t *testing.T) {
-	c := startWith(t, platform.Options{
-		ChartDefaults: true,
-		Values:        []string{"excludedNamespaces={excluded}", "namespaceLabels.users={system:serviceaccount:storage:provisioner}"},
-	})
+	c := start(t, "excludedNamespaces={excluded}", "namespaceLabels.users={system:serviceaccount:storage:provisioner}")
 	for _, name := range []string{"plain", "excluded", "local-path-storage", "gmp-system"} {
 		c.createNamespace(t, name, "")
 	}

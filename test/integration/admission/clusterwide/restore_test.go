@@ -31,7 +31,7 @@ func gatesAndPool(namespace, name string) string {
 }
 
 func TestRestore(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	t.Run("Pods wait for their class and its nodes", c.checkRestoredPodsWait)
 	t.Run("a Pod with a claim waits instead of a denial", c.checkDeniedRestoreWaits)
 	t.Run("only the server removes the gate", c.checkGateGuards)

@@ -2,14 +2,12 @@ package clusterwide_test
 
 import (
 	"testing"
-
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // Package decide tests each row of the rule. This test checks that an installation without values applies it, and
 // that every tool reports the same result.
 func TestStandardMode_NamedClassIsBinding(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "team", "")
 	c.await(t, 0, "^standard$", "", "kubectl get namespaceaffinity namespace -n team -o jsonpath={.status.mode}")
 

@@ -21,7 +21,7 @@ const (
 var unreadableClass = regexp.MustCompile(`its class may have no effect, because the affinity webhook may not read this kind\W+(?:fix: )?as an admin, add (\{.*?\}) to the chart value extraOwnerKinds`)
 
 func TestUnreadableKinds(t *testing.T) {
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "shop", "")
 	for _, mode := range []string{"deny", "warn", "audit"} {
 		c.createNamespace(t, mode, "labels: {affinity.cozystack.io/enforce: "+mode+"}")
@@ -149,7 +149,7 @@ func (c cluster) followOwnerAdvice(t *testing.T) {
 		t.Fatalf("the first fix is not the entry %s: %s", match[1], report)
 	}
 
-	options := platform.DefaultInstallation()
+	options := platform.Options{}
 	options.ValuesFiles = []string{writeFile(t, "values.yaml", "extraOwnerKinds: ["+match[1]+"]")}
 	objects.Must(t, c.Upgrade(t.Context(), options))
 	c.await(t, 0, "created", cache("shop", "new", namesSpare), create)

@@ -27,7 +27,7 @@ const stillStarting = `connection refused|connection reset|TLS handshake timeout
 // The API server listens before it has loaded the policies, their parameters and the RBAC rules. An admin's request
 // needs no RBAC rule, so it reaches the policy earlier than that of a user.
 func TestWait_HoldsFromTheFirstRequestOfAnAPIServer(t *testing.T) {
-	installed, err := platform.Install(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}), platform.DefaultInstallation())
+	installed, err := platform.Install(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}), platform.Options{})
 	objects.Must(t, err)
 	c := cluster{installed}
 	c.expect(t, 0, "created", "", "kubectl apply -f testdata/policy.yaml")

@@ -19,9 +19,7 @@ func TestWait_DaemonSetKeepsItsInjection(t *testing.T) {
 		"labelKey": {"platformNamespaces.labelKey=team", "platformNamespaces.mode=warn"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			options := platform.DefaultInstallation()
-			options.Values = values
-			checkDaemonSetGuard(t, startWith(t, options))
+			checkDaemonSetGuard(t, start(t, values...))
 		})
 	}
 }

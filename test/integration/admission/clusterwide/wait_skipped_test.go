@@ -7,9 +7,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // protectedNamespace forbids the server's writes in one namespace, as a provider does in its own.
@@ -41,7 +41,7 @@ func TestWait_SkippedNamespaceGetsItsPods(t *testing.T) {
 		mutating = "webhook/mutating.yaml"
 		onSpare  = "nodeSelector: {pool: spare}"
 	)
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	c.createNamespace(t, "guest", "")
 	skipped := map[string]string{
 		"all-entries": "labels: {control-plane: manager}", "pod-entries": "labels: {managed: provider}", "provider-old": "", "provider-protected": "",
@@ -57,7 +57,7 @@ func TestWait_SkippedNamespaceGetsItsPods(t *testing.T) {
 		c.await(t, 0, "pool=<>", pod(name, "p", ""), selector)
 	}
 
-	t.Run("a new namespace waits half a minute at most", func(t *testing.T) {
+	t.Run("a new namespace gets its Pods", func(t *testing.T) {
 		added := map[string]string{"new": "labels: {control-plane: manager}", "provider-new": ""}
 		start := time.Now()
 		for name, metadata := range added {
@@ -68,7 +68,8 @@ func TestWait_SkippedNamespaceGetsItsPods(t *testing.T) {
 		for name := range added {
 			c.awaitNodes(t, name, "operator", "spare")
 		}
-		if waited := time.Since(start); waited > 30*time.Second {
+		// The time depends on the load of the machine, so only make test-large, which runs one package at a time, checks it.
+		if waited := time.Since(start); draws.Long() && waited > 30*time.Second {
 			t.Errorf("the Pods started after %s", waited)
 		}
 	})

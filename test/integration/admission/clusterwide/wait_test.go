@@ -35,7 +35,7 @@ func ownedBy(apiVersion, kind, manifest string) string {
 // has only the cluster's default.
 func startWaiting(t *testing.T) cluster {
 	t.Helper()
-	c := startWith(t, platform.DefaultInstallation())
+	c := start(t)
 	const ownDefault = "annotations: {affinity.cozystack.io/default-class: spare}"
 	for name, metadata := range map[string]string{"shop": "", "orders": "", "guest": "", "storage": ownDefault} {
 		c.createNamespace(t, name, metadata)
@@ -55,7 +55,7 @@ func startWaiting(t *testing.T) cluster {
 // pointWebhooks makes the API server call url for the entries of one template. Each edit is applied to every entry.
 func (c cluster) pointWebhooks(t *testing.T, template, url string, edits ...func(entry map[string]any)) {
 	t.Helper()
-	configurations, err := platform.DefaultInstallation().Render(t.Context(), template)
+	configurations, err := platform.Rendered(t.Context(), nil, template)
 	objects.Must(t, err)
 	for _, configuration := range configurations {
 		for _, entry := range configuration.Object["webhooks"].([]any) {
@@ -92,7 +92,7 @@ func TestWait_LastsWhileTheServerIsUnreachable(t *testing.T) {
 
 func TestWait_StarvedReadsMisplaceNoPod(t *testing.T) {
 	c := startWaiting(t)
-	starved := platform.DefaultInstallation()
+	starved := platform.Options{}
 	starved.Flags = []string{"--kube-api-qps=1", "--kube-api-burst=1", "--review-deadline=1s", "--leader-elect=false"}
 	objects.Must(t, c.Upgrade(t.Context(), starved))
 
@@ -104,7 +104,7 @@ func TestWait_StarvedReadsMisplaceNoPod(t *testing.T) {
 	c.expect(t, 0, "created", strings.Join(deployments, "\n---\n"), create)
 	c.await(t, 0, waits, "", "kubectl get events --field-selector=reason=FailedCreate -n orders")
 
-	objects.Must(t, c.Upgrade(t.Context(), platform.DefaultInstallation()))
+	objects.Must(t, c.Upgrade(t.Context(), platform.Options{}))
 	for i := range count {
 		c.awaitNodes(t, "orders", fmt.Sprint("app-", i), "gpu")
 	}
@@ -116,8 +116,6 @@ func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 	c := startWaiting(t)
 	c.createNamespace(t, "labelled", "labels: {affinity.cozystack.io/enforce: warn}")
 	c.expect(t, 0, "created", pod("labelled", "gated", "schedulingGates: [{name: queue}], tolerations: [{key: other, operator: Exists}]"), create)
-	flags, err := c.ChartFlags(t.Context(), platform.DefaultInstallation())
-	objects.Must(t, err)
 
 	var role rbacv1.ClusterRole
 	objects.Must(t, c.Client.Get(t.Context(), client.ObjectKey{Name: platform.Server}, &role))
@@ -129,7 +127,7 @@ func TestWait_StartingReplicaMisplacesNoPod(t *testing.T) {
 		objects.Must(t, c.Client.Update(t.Context(), &role))
 		c.await(t, 1, "Forbidden", "", "kubectl get "+resource+" --as="+platform.Account)
 
-		starting, err := c.Process(platform.Server, platform.Options{Flags: flags})
+		starting, err := c.Process(t.Context(), platform.Server, platform.Options{})
 		objects.Must(t, err)
 		starting.Ready = nil
 		objects.Must(t, c.ControlPlane.Run(t.Context(), starting))

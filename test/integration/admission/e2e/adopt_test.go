@@ -58,7 +58,7 @@ func TestAdopt_AdoptedAfterOutage(t *testing.T) {
 // to the other replica.
 func TestAdopt_AdoptedDuringLeaderFailover(t *testing.T) {
 	other := *env
-	process, err := other.Process("other", platform.Options{})
+	process, err := other.Process(t.Context(), "other", platform.Options{})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	objects.Must(t, env.Webhooks(t.Context(), other.URL))

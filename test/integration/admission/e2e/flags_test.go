@@ -14,7 +14,7 @@ import (
 func TestServerFlags_NoPreviewsAndWarnOnUnsatisfiable(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "bin-options")
 	second := *env
-	process, err := second.Process("affinity-webhook-sparing", platform.Options{Flags: []string{"--previews=false", "--unsatisfiable-require=Warn"}})
+	process, err := second.Process(t.Context(), "affinity-webhook-sparing", platform.Options{Flags: []string{"--previews=false", "--unsatisfiable-require=Warn"}})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	t.Cleanup(func() { objects.Must(t, cp.Terminate(process.Name)) })

@@ -80,7 +80,7 @@ func TestDerivedLabels_LineageLabelsDisabled(t *testing.T) {
 	ns := governed(t, "ceded")
 	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
 	second := *env
-	process, err := second.Process("affinity-webhook-ceding", platform.Options{Flags: []string{"--lineage-labels=false"}})
+	process, err := second.Process(t.Context(), "affinity-webhook-ceding", platform.Options{Flags: []string{"--lineage-labels=false"}})
 	if err != nil {
 		t.Fatal(err)
 	}

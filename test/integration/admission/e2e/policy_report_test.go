@@ -42,7 +42,7 @@ func startReportingReplica(t *testing.T) []*unstructured.Unstructured {
 	}
 	objects.Must(t, env.Apply(t.Context(), append(crds, rights...)...))
 	other := *env
-	process, err := other.Process("reporting", platform.Options{Flags: []string{"--policy-reports=200ms", "--leader-election-namespace=" + lease}})
+	process, err := other.Process(t.Context(), "reporting", platform.Options{Flags: []string{"--policy-reports=200ms", "--leader-election-namespace=" + lease}})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	t.Cleanup(func() {

@@ -31,7 +31,7 @@ func TestReplay_ReproducesRecordedReviews(t *testing.T) {
 	set := replicaSetOwner(replicaSetOf(t, w))
 	s.runPods(t, testPod{name: "cache", tags: "cache", on: s.a})
 	file, second := filepath.Join(t.TempDir(), "reviews.jsonl"), *env
-	process, err := second.Process("affinity-webhook-recording", platform.Options{Flags: []string{"--record-reviews=" + file}})
+	process, err := second.Process(t.Context(), "affinity-webhook-recording", platform.Options{Flags: []string{"--record-reviews=" + file}})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 

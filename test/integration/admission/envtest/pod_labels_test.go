@@ -17,8 +17,8 @@ func TestPodLabelsOff_MutatesEveryPod(t *testing.T) {
 	for i, labels := range []map[string]string{
 		{enforce: "deny"},
 		{enforce: "deny", inject: "true"},
-		{platform: "a"},
-		{platform: "a", inject: "false"},
+		{platformLabel: "a"},
+		{platformLabel: "a", inject: "false"},
 	} {
 		name := fmt.Sprintf("unlabelled-pods-%d", i)
 		ensureNamespace(t, root, name, labels)

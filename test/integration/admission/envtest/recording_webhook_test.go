@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/test/framework/harness/entries"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // recordingWebhook is a stand-in for the server that records the path of each admission request.
@@ -69,8 +69,8 @@ func installRecordingWebhook(t *testing.T, c client.Client, helmArgs ...string) 
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "scope-pods"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
 	})
-	helmArgs = append([]string{"--set=" + entries.LabelledOnly}, helmArgs...)
-	stream := renderChart(t, append(helmArgs, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
+	helmArgs = append([]string{"--set=" + platform.LabelledOnly}, helmArgs...)
+	stream := renderChart(t, append(helmArgs, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platformLabel,
 		"--show-only", "templates/webhook/mutating.yaml", "--show-only", "templates/webhook/validating.yaml")...)
 	all, err := decodeObjects(stream)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 const (
 	mutate           = "/mutate-pod"
 	validate         = "/validate-pod"
-	platform         = "platform.example.org/tenant"
+	platformLabel    = "platform.example.org/tenant"
 	mirror           = "kubernetes.io/config.mirror"
 	releaseNamespace = "scope-release"
 )
@@ -38,19 +38,19 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 		{name: "warn", labels: map[string]string{enforce: "warn"}, want: []string{mutate + "/warn", validate + "/warn"}},
 		{name: "audit", labels: map[string]string{enforce: "audit"}, want: []string{mutate + "/warn", validate + "/warn"}},
 		{name: "audit-with-binary-affinity", labels: map[string]string{enforce: "audit"}, binary: true, want: []string{mutate + "/warn", validate + "/warn"}},
-		{name: "platform-and-audit", labels: map[string]string{platform: "a", enforce: "audit"}, want: []string{mutate + "/warn", validate + "/warn"}},
+		{name: "platform-and-audit", labels: map[string]string{platformLabel: "a", enforce: "audit"}, want: []string{mutate + "/warn", validate + "/warn"}},
 		{name: "unlabelled"},
 		{name: "unknown-mode", labels: map[string]string{enforce: "off"}, want: both},
-		{name: "platform", labels: map[string]string{platform: "a"}, want: both},
-		{name: "platform-and-opted-in", labels: map[string]string{platform: "a", enforce: "deny"}, want: both},
-		{name: "platform-and-unknown-mode", labels: map[string]string{platform: "a", enforce: "off"}, want: both},
-		{name: "system", labels: map[string]string{system: "true", enforce: "deny", platform: "a"}},
+		{name: "platform", labels: map[string]string{platformLabel: "a"}, want: both},
+		{name: "platform-and-opted-in", labels: map[string]string{platformLabel: "a", enforce: "deny"}, want: both},
+		{name: "platform-and-unknown-mode", labels: map[string]string{platformLabel: "a", enforce: "off"}, want: both},
+		{name: "system", labels: map[string]string{system: "true", enforce: "deny", platformLabel: "a"}},
 		{name: "not-a-system", labels: map[string]string{system: "false", enforce: "deny"}, want: both},
 		{name: "mirror-by-a-node", labels: map[string]string{enforce: "deny"}, as: []string{"system:node:n1", "system:nodes"}, mirror: true},
 		{name: "mirror-by-somebody", labels: map[string]string{enforce: "deny"}, as: []string{"somebody", "developers"}, mirror: true, want: both},
 		{name: "a-plain-pod-by-a-node", labels: map[string]string{enforce: "deny"}, as: []string{"system:node:n1", "system:nodes"}, want: both},
-		{name: releaseNamespace, labels: map[string]string{enforce: "deny", platform: "a"}},
-		{name: "kube-system", labels: map[string]string{enforce: "deny", platform: "a"}},
+		{name: releaseNamespace, labels: map[string]string{enforce: "deny", platformLabel: "a"}},
+		{name: "kube-system", labels: map[string]string{enforce: "deny", platformLabel: "a"}},
 	}
 	root := adminClient(t)
 	seen := installRecordingWebhook(t, root)

@@ -39,7 +39,7 @@ func TestMain(m *testing.M) { harness.Main(m, &cp, controlplane.Options{}, setUp
 // setUp builds a cluster in which the scheduler alone would not produce the expected placements:
 // dc1 has one small node, and zone z1 has most of the region's nodes.
 func setUp(ctx context.Context) (err error) {
-	if installed, err = platform.Install(ctx, cp, platform.DefaultInstallation()); err != nil {
+	if installed, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
 	small := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4")}

@@ -84,7 +84,7 @@ func startTwinCluster(t *testing.T) *platform.Platform {
 	plane, err := controlplane.Start(t.Context(), controlplane.Options{Components: controlplane.APIOnly()})
 	objects.Must(t, err)
 	t.Cleanup(func() { objects.Must(t, plane.Stop()) })
-	cluster, err := platform.Install(t.Context(), plane, platform.DefaultInstallation())
+	cluster, err := platform.Install(t.Context(), plane, platform.Options{})
 	objects.Must(t, err)
 	for name, class := range twinClasses {
 		if name != "" {

@@ -22,7 +22,7 @@ func TestClusterDefault_HoldsAgainstRandomPrograms(t *testing.T) {
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
 	cp = controlplane.ForTest(t, clusterOptions)
 	var err error
-	env, err = platform.Install(t.Context(), cp, platform.DefaultInstallation())
+	env, err = platform.Install(t.Context(), cp, platform.Options{})
 	objects.Must(t, err)
 	objects.Must(t, createPolicyAndNodes(t.Context()))
 	reserveNode(t, "preview-*", "dc1-listed", "dc1-restricted-listed", "tolerant-listed", "tolerant-restricted-listed")

@@ -18,8 +18,10 @@ func TestReservedNodes_HoldAgainstRandomPrograms(t *testing.T) {
 	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
 	cp = controlplane.ForTest(t, clusterOptions)
 	var err error
-	env, err = platform.Install(t.Context(), cp, platform.Options{Values: append(platform.ReservedNodes(gpu),
-		"excludedNamespaces={excluded}", "platformNamespaces.labelKey=platform,platformNamespaces.mode=warn,platformNamespaces.inject=true")})
+	values := []string{
+		platform.LabelledOnly, "excludedNamespaces={excluded}", "platformNamespaces.labelKey=platform,platformNamespaces.mode=warn,platformNamespaces.inject=true",
+	}
+	env, err = platform.Install(t.Context(), cp, platform.Options{Values: append(values, platform.ReservedNodes(gpu)...)})
 	objects.Must(t, err)
 	objects.Must(t, createPolicyAndNodes(t.Context()))
 	reserveNode(t, "listed")

@@ -61,11 +61,11 @@ func setUp(ctx context.Context) error {
 
 // install installs the webhook on a control plane, behind a balancer.
 func install(ctx context.Context, on *controlplane.ControlPlane, behind *balancer) (*platform.Platform, error) {
-	prepared, err := platform.Prepare(ctx, on)
+	prepared, err := platform.Prepare(ctx, on, platform.Options{})
 	if err != nil {
 		return nil, err
 	}
-	if err := prepared.Serve(ctx, platform.Options{}); err != nil {
+	if err := prepared.Serve(ctx); err != nil {
 		return nil, err
 	}
 	behind.add(platform.Server, prepared.URL)

@@ -202,7 +202,7 @@ func currentVersion(t *testing.T) *version {
 	objects.Must(t, err)
 	objects.Must(t, os.Symlink(program, filepath.Join(v.root, platform.Server)))
 
-	v.objects, err = platform.DefaultInstallation().Render(t.Context())
+	v.objects, err = platform.Rendered(t.Context(), nil)
 	objects.Must(t, err)
 	return v
 }
@@ -288,7 +288,11 @@ func (v *version) run(t *testing.T, name string) server {
 	for i, arg := range container.Args {
 		container.Args[i] = strings.Replace(arg, "=/", "="+v.root+"/", 1)
 	}
-	s, process := prepareReplica(t, name, platform.Options{Env: []string{fmt.Sprint("MEMORY_LIMIT=", container.Resources.Limits.Memory().Value())}})
+	s := server{*installed, name}
+	process, err := s.LocalProcess(name)
+	objects.Must(t, err)
+	t.Cleanup(func() { _ = cp.Kill(name) }) // Kill fails if the process was never started.
+	process.Env = append(process.Env, fmt.Sprint("MEMORY_LIMIT=", container.Resources.Limits.Memory().Value()))
 	process.Path, process.Args = filepath.Join(v.root, container.Command[0]), append(container.Args, process.Args...)
 	objects.Must(t, cp.Run(t.Context(), process))
 	return s

@@ -39,7 +39,7 @@ func startReplica(t *testing.T, name string, options platform.Options) server {
 func prepareReplica(t *testing.T, name string, options platform.Options) (server, controlplane.Process) {
 	t.Helper()
 	s := server{*installed, name}
-	process, err := s.Process(name, options)
+	process, err := s.Process(t.Context(), name, options)
 	if err != nil {
 		t.Fatal(err)
 	}

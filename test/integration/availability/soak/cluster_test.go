@@ -37,7 +37,7 @@ func startCluster(t *testing.T, seed uint64) *cluster {
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	})
 
-	options := platform.DefaultInstallation()
+	options := platform.Options{}
 	installed, err := platform.Install(t.Context(), cp, options)
 	objects.Must(t, err)
 	c := &cluster{Platform: installed, replicas: []*replica{newReplica(t, platform.Server, installed)}}
@@ -45,9 +45,7 @@ func startCluster(t *testing.T, seed uint64) *cluster {
 	// Both replicas start after the policy exists, so that no request reaches a cache that lacks it.
 	createPolicy(t, c)
 	objects.Must(t, cp.Restart(t.Context(), platform.Server))
-	flags, err := installed.ChartFlags(t.Context(), options)
-	objects.Must(t, err)
-	process, err := installed.Process(platform.Server+"-2", platform.Options{Flags: flags})
+	process, err := installed.Process(t.Context(), platform.Server+"-2", options)
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	c.replicas = append(c.replicas, newReplica(t, process.Name, installed))

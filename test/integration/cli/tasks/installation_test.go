@@ -36,7 +36,11 @@ func installFromPage(t *testing.T, cp *controlplane.ControlPlane, page string) *
 	if len(commands) != 1 {
 		t.Fatalf("%s has %d install commands, want 1", page, len(commands))
 	}
-	options := withHelmFlags(t, platform.DefaultInstallation(), strings.Fields(commands[0][1]), "")
+	root, err := controlplane.Root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	options := withHelmFlags(t, platform.Options{}, strings.Fields(commands[0][1]), root)
 	installed, err := platform.Install(t.Context(), cp, options)
 	if err != nil {
 		t.Fatal(err)
@@ -93,8 +97,7 @@ func (i *installation) pruneWebhooks(t *testing.T) {
 	}
 }
 
-// withHelmFlags adds the values in Helm's arguments to the options. Files are relative to dir, or to the
-// repository's root if dir is empty.
+// withHelmFlags adds the values in Helm's arguments to the options. Files are relative to dir.
 func withHelmFlags(t *testing.T, options platform.Options, args []string, dir string) platform.Options {
 	t.Helper()
 	flags := pflag.NewFlagSet("helm", pflag.ContinueOnError)

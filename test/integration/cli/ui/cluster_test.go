@@ -51,7 +51,7 @@ func writeSnapshot(t testing.TB, kubeconfig string) string {
 // objects do not change.
 func serveFixture(t *testing.T) *platform.Platform {
 	t.Helper()
-	p, err := platform.Prepare(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}))
+	p, err := platform.Prepare(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}), platform.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -52,7 +52,7 @@ func TestViews_DefaultInstallation(t *testing.T) {
 func startDefaultCluster(t *testing.T) *platform.Platform {
 	t.Helper()
 	cp := controlplane.ForTest(t, controlplane.Options{})
-	p, err := platform.Install(t.Context(), cp, platform.DefaultInstallation())
+	p, err := platform.Install(t.Context(), cp, platform.Options{})
 	objects.Must(t, err)
 
 	var nodes []controlplane.NodeSpec

@@ -140,8 +140,7 @@ func assertLinksWork(t *testing.T, tab context.Context) {
 func TestSharedUI_BehindAuthenticatingProxy(t *testing.T) {
 	p := serveFixture(t)
 	cp := p.ControlPlane
-	objects.Must(t, p.Serve(t.Context(), platform.Options{}))
-	objects.Must(t, p.Webhooks(t.Context(), p.URL))
+	objects.Must(t, p.Start(t.Context()))
 
 	tokens := map[string]string{}
 	for _, user := range []string{"admin", "tenant", "minimal"} {

@@ -32,7 +32,7 @@ func TestSettings_ChangeWhileTheUIRuns(t *testing.T) {
 	do(t, tab, chromedp.Navigate(base+workload))
 	awaitLive(t, tab, denied)
 
-	lenient := platform.DefaultInstallation()
+	lenient := platform.Options{}
 	lenient.Values = []string{"platformNamespaces.mode=warn", "reservedNodes.mode=warn"}
 	objects.Must(t, p.Upgrade(t.Context(), lenient))
 	awaitLive(t, tab, "Warned")

@@ -117,8 +117,7 @@ func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 
 func TestOldData_DeadAdmissionServerOnAQuietCluster(t *testing.T) {
 	p := serveFixture(t)
-	objects.Must(t, p.Serve(t.Context(), platform.Options{}))
-	objects.Must(t, p.Webhooks(t.Context(), p.URL))
+	objects.Must(t, p.Start(t.Context()))
 	at := startLabelledOnlyUI(t, "--kubeconfig", p.ControlPlane.Kubeconfig())
 	tab := openTab(t, screens[0])
 	logIn(t, tab, at)

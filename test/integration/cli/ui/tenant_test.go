@@ -45,10 +45,7 @@ func tenantKubeconfig(t *testing.T, p *platform.Platform, namespace, group strin
 // The real admission server publishes the policy that a tenant may not read.
 func TestViews_InstalledServer(t *testing.T) {
 	p := serveFixture(t)
-	if err := p.Serve(t.Context(), platform.Options{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := p.Webhooks(t.Context(), p.URL); err != nil {
+	if err := p.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	acme, analysts := tenantKubeconfig(t, p, "tenant-acme", "tenant-acme-view"), tenantKubeconfig(t, p, "analytics", "analysts")

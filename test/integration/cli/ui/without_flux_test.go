@@ -33,7 +33,7 @@ func installWithoutFlux(t *testing.T) *controlplane.ControlPlane {
 		}
 	}
 	cp := controlplane.ForTest(t, controlplane.Options{})
-	p, err := platform.Prepare(t.Context(), cp)
+	p, err := platform.Prepare(t.Context(), cp, platform.Options{})
 	must(err)
 	kubectl(t, cp.Kubeconfig(), "delete", "crd", "helmreleases.helm.toolkit.fluxcd.io")
 	must(cp.AddNodes(t.Context(), []controlplane.NodeSpec{
@@ -43,8 +43,7 @@ func installWithoutFlux(t *testing.T) *controlplane.ControlPlane {
 			Capacity: corev1.ResourceList{"nvidia.com/gpu": resource.MustParse("4")}},
 	}))
 	kubectl(t, cp.Kubeconfig(), "apply", "-f", "testdata/without-flux/policy.yaml")
-	must(p.Serve(t.Context(), platform.Options{}))
-	must(p.Webhooks(t.Context(), p.URL))
+	must(p.Start(t.Context()))
 	kubectl(t, cp.Kubeconfig(), "apply", "-f", "testdata/without-flux/workloads.yaml")
 	return cp
 }

@@ -29,7 +29,7 @@ func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := *world
-	process, err := other.Process("other", platform.Options{Flags: []string{"--config=" + config}})
+	process, err := other.Process(t.Context(), "other", platform.Options{Flags: []string{"--config=" + config}})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	objects.Must(t, world.Webhooks(t.Context(), other.URL))

@@ -227,13 +227,13 @@ func serve(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	process, err := world.Process(platform.Server, platform.Options{Flags: []string{
-		"--cert-dir=" + dir, "--client-ca=" + filepath.Join(dir, "ca.crt"), "--config=" + filepath.Join(dir, "config.yaml"),
-	}})
+	process, err := world.LocalProcess(platform.Server)
 	if err != nil {
 		return err
 	}
-	process.Args = slices.Concat(args, process.Args) // the last of two equal flags wins
+	process.Args = slices.Concat(args, process.Args, []string{ // the last of two equal flags wins
+		"--cert-dir=" + dir, "--client-ca=" + filepath.Join(dir, "ca.crt"), "--config=" + filepath.Join(dir, "config.yaml"),
+	})
 	return cp.Run(ctx, process)
 }
 

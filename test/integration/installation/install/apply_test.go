@@ -117,7 +117,7 @@ func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
 		t.Run(way, func(t *testing.T) {
 			s := newSyncer(t)
-			s.sync(t, way, defaultValues, optionalObjects)
+			s.sync(t, way, optionalObjects)
 			if _, err := s.user.try(asList(t, s.applied), "kubectl", append([]string{"diff", "--filename=-"}, flags...)...); err != nil {
 				t.Errorf("a dry run finds a difference: %v", err)
 			}
@@ -178,7 +178,8 @@ metadata:
 // A field that one way of applying set stays when the other way omits it. Every step here changes
 // a value and the way together.
 func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
-	const defaults = "platformNamespaces.labelKey=platform.example.org/tenant"
+	// Only the label of the platform governs by-platform, so a leftover condition on it turns enforcement off.
+	const base = platform.LabelledOnly + ",platformNamespaces.labelKey=platform.example.org/tenant"
 	changes := []struct {
 		values        string
 		platformIsOff bool
@@ -195,11 +196,11 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 
 	s := newSyncer(t)
 	s.user.createEventually(restrictedNamespaces)
-	s.sync(t, clientSide, defaults)
+	s.sync(t, clientSide, base)
 
 	step := func(way string, platformIsOff bool, values ...string) {
 		passed := t.Run(way+" "+strings.Join(values, ","), func(t *testing.T) {
-			s.sync(t, way, append([]string{defaults}, values...)...)
+			s.sync(t, way, append([]string{base}, values...)...)
 			checkMatchConditions(t, s.applied)
 			startServer(t)
 			checkAllowedClasses(t, "by-label")

@@ -22,9 +22,6 @@ import (
 // the other. In a wave it prunes first, applies roles and workloads next, and then webhook configurations and custom
 // resources by name.
 
-// defaultValues restores the defaults that platform.Rendered turns off.
-const defaultValues = "platformNamespaces.all=true,platformNamespaces.inject=true,reservedNodes.mode=deny,waitForServer=true"
-
 func syncWave(t *testing.T, object *unstructured.Unstructured) int {
 	t.Helper()
 	wave, err := strconv.Atoi(cmp.Or(object.GetAnnotations()["argocd.argoproj.io/sync-wave"], "0"))
@@ -110,7 +107,7 @@ func TestArgo_RolePrecedesWebhooks(t *testing.T) {
 func TestArgo_EarlyWaveAllowsAFirstInstallation(t *testing.T) {
 	s := newSyncer(t)
 	s.user.createEventually(podstream.Manifests)
-	rendered, err := platform.Rendered(t.Context(), []string{defaultValues, "platformNamespaces.mode=deny,crds.install=false", s.certificate})
+	rendered, err := platform.Rendered(t.Context(), []string{"platformNamespaces.mode=deny,crds.install=false", s.certificate})
 	objects.Must(t, err)
 
 	early := slices.DeleteFunc(slices.Clone(rendered), func(o *unstructured.Unstructured) bool { return syncWave(t, o) >= 0 })

@@ -16,8 +16,7 @@ import (
 // A validation without a reason gives status 422, after which a forced apply deletes the object. So does a missing
 // parameter.
 func TestPolicies_DenyWithForbidden(t *testing.T) {
-	const everyPolicy = "waitForServer=true,placementRecords.enabled=true," +
-		"platformNamespaces.all=true,providerNamespaces={provider}"
+	const everyPolicy = "placementRecords.enabled=true"
 	rendered, err := platform.Rendered(t.Context(), []string{everyPolicy})
 	objects.Must(t, err)
 

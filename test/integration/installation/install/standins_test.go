@@ -110,7 +110,7 @@ func runProgram(t *testing.T, program string) {
 			args[i] = strings.Replace(args[i], "="+mount.MountPath, "="+dir, 1)
 		}
 	}
-	process, err := cluster.Process(platform.Server, platform.Options{})
+	process, err := cluster.LocalProcess(platform.Server)
 	objects.Must(t, err)
 	// The last of two equal flags wins: keep the loopback addresses, but not the certificate directory.
 	loopback := slices.DeleteFunc(process.Args, func(arg string) bool { return strings.HasPrefix(arg, "--cert-dir=") })

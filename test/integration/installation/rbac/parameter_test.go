@@ -45,11 +45,10 @@ spec:
 func TestRoles_ServerWritesNoPolicyButItsParameter(t *testing.T) {
 	t.Parallel()
 	cp := controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
-	world, err := platform.Prepare(t.Context(), cp)
+	_, err := platform.Prepare(t.Context(), cp, platform.Options{})
 	objects.Must(t, err)
-	rendered, err := platform.DefaultInstallation().Render(t.Context(), "rbac/*", "policy/*")
+	rendered, err := platform.Rendered(t.Context(), nil, "policy/*")
 	objects.Must(t, err)
-	objects.Must(t, world.Apply(t.Context(), rendered...))
 
 	config, err := cp.ConfigFor(platform.Account)
 	objects.Must(t, err)

@@ -46,7 +46,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}, Audit: true,
 	})
-	options := platform.DefaultInstallation()
+	options := platform.Options{}
 	options.Env = []string{disableWatchList}
 	world, err := platform.Install(t.Context(), cp, options)
 	if err != nil {
@@ -386,7 +386,7 @@ const disableWatchList = "KUBE_FEATURE_WatchListClient=false"
 // startStreamingReplica starts a second replica that uses streaming lists.
 func startStreamingReplica(t *testing.T, world *platform.Platform) {
 	t.Helper()
-	process, err := world.Process("streams-its-lists", platform.Options{})
+	process, err := world.Process(t.Context(), "streams-its-lists", platform.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -102,7 +102,7 @@ func TestCommands_WithTenantPermissions(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	})
-	world, err := platform.Prepare(t.Context(), cp)
+	world, err := platform.Prepare(t.Context(), cp, platform.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,7 +30,7 @@ func setUp(ctx context.Context) (err error) {
 	if _, err := run(ctx, "", "kubectl", "create", "-f", "testdata/beat-crd.yaml"); err != nil {
 		return err
 	}
-	if installed, err = platform.Install(ctx, cp, platform.DefaultInstallation()); err != nil {
+	if installed, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
 

@@ -68,7 +68,7 @@ type cluster struct {
 const unusedControllers = "-ttl,-root-ca-cert-publisher,-endpoint,-endpointslice"
 
 // startCluster starts a control plane and the server, without nodes and webhook configurations.
-func startCluster(t *testing.T, resourceTolerations bool) *cluster {
+func startCluster(t *testing.T, resourceTolerations bool, values ...string) *cluster {
 	t.Helper()
 	log.SetLogger(logr.Discard())
 	flags := map[string][]string{
@@ -82,9 +82,9 @@ func startCluster(t *testing.T, resourceTolerations bool) *cluster {
 		flags[controlplane.APIServer] = append(flags[controlplane.APIServer], "--enable-admission-plugins=NodeRestriction,ExtendedResourceToleration")
 	}
 	c := &cluster{t: t, cp: controlplane.ForTest(t, controlplane.Options{Flags: flags})}
-	p, err := platform.Prepare(t.Context(), c.cp)
+	p, err := platform.Prepare(t.Context(), c.cp, platform.Options{Values: values})
 	objects.Must(t, err)
-	objects.Must(t, p.Serve(t.Context(), platform.Options{}))
+	objects.Must(t, p.Serve(t.Context()))
 	c.api, c.platform, c.programs = p.Client, p, linkPrograms(t)
 	c.kubeconfigs, c.counts = map[string]string{admin: c.cp.Kubeconfig()}, map[string]int{}
 	return c
@@ -94,7 +94,7 @@ func startCluster(t *testing.T, resourceTolerations bool) *cluster {
 // workloads.
 func newCluster(t *testing.T, g generator, namespaces int, resourceTolerations bool) *cluster {
 	t.Helper()
-	c := startCluster(t, resourceTolerations)
+	c := startCluster(t, resourceTolerations, platform.LabelledOnly)
 	c.denials = newDenialLog(t, c.platform)
 	objects.Must(t, c.platform.Webhooks(t.Context(), c.denials.url))
 	c.nodes = g.nodes()

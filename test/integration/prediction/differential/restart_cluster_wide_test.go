@@ -225,7 +225,7 @@ func (c *cluster) installSettings(s *scenario, wanted clusterSettings) {
 	if !wanted.reservesNodes {
 		values = append(values, "reservedNodes.mode=off")
 	}
-	objects.Must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{ChartDefaults: true, Values: values}))
+	objects.Must(c.t, c.platform.Upgrade(c.t.Context(), platform.Options{Values: values}))
 
 	harness.Holds(c.t, "the server has published its settings", func() bool {
 		stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespacePublic, Name: "affinity-webhook-settings"}}

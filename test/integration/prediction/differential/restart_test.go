@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/draws"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // This file compares the predictions for a change with what a restart of the workloads does.
@@ -81,7 +82,7 @@ func TestRestarts_MatchReality(t *testing.T) {
 			for n := range scenarios {
 				all = append(all, g.scenario(t, fmt.Sprint("s", n), n%scenarioKinds))
 			}
-			c := startCluster(t, false)
+			c := startCluster(t, false, platform.LabelledOnly) // many scenarios start or end in an ungoverned namespace
 			results[i] = c.counts
 			c.runScenarios(all)
 		})

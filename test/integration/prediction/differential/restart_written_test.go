@@ -20,16 +20,18 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // writtenCase is the content of a case.yaml, which testdata/README.md describes.
 type writtenCase struct {
-	DefaultValues bool     `json:"defaultValues"`
-	TurnsOn       string   `json:"turnsOn"`
-	Prepare       string   `json:"prepare"`
-	Score         string   `json:"score"`
-	Reported      []string `json:"reported"`
-	StallsNext    []string `json:"stallsNext"`
+	LabelledOnly bool     `json:"labelledOnly"`
+	WholeCluster bool     `json:"wholeCluster"`
+	TurnsOn      string   `json:"turnsOn"`
+	Prepare      string   `json:"prepare"`
+	Score        string   `json:"score"`
+	Reported     []string `json:"reported"`
+	StallsNext   []string `json:"stallsNext"`
 }
 
 // TestRestarts_WrittenCases runs each directory in testdata, or in AFFINITYCLASS_TEST_CASES, on a control
@@ -48,7 +50,11 @@ func TestRestarts_WrittenCases(t *testing.T) {
 			t.Parallel()
 			written := readCase(t, dir)
 			s := readScenario(t, dir, written)
-			c := startCluster(t, false)
+			var values []string
+			if written.LabelledOnly {
+				values = []string{platform.LabelledOnly}
+			}
+			c := startCluster(t, false, values...)
 			results[i] = c.counts
 			c.runScenarios([]*scenario{s})
 			written.check(t, s)
@@ -121,7 +127,7 @@ var settingsBefore = map[string]clusterSettings{
 func readScenario(t *testing.T, dir string, written writtenCase) *scenario {
 	t.Helper()
 	s := &scenario{name: filepath.Base(dir), apply: serverSideApply, editor: developer, prepare: written.Prepare}
-	if written.DefaultValues {
+	if written.WholeCluster {
 		before, known := settingsBefore[written.TurnsOn]
 		if !known {
 			t.Fatalf("turnsOn is %q, want reservedNodes or platformNamespaces.all", written.TurnsOn)
@@ -136,7 +142,7 @@ func readScenario(t *testing.T, dir string, written writtenCase) *scenario {
 	}
 
 	for _, object := range readObjects(t, filepath.Join(dir, "before.yaml")) {
-		if object.GetKind() == "Namespace" && written.DefaultValues {
+		if object.GetKind() == "Namespace" && written.WholeCluster {
 			s.namespaces = append(s.namespaces, object.GetName())
 		}
 		if object.GetKind() != "Node" {

@@ -25,13 +25,14 @@ import (
 func TestServerReports_FollowTheSettings(t *testing.T) {
 	t.Parallel()
 	ctx, cp := t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
-	p, err := platform.Prepare(ctx, cp)
+	p, err := platform.Prepare(ctx, cp, platform.Options{
+		Values: []string{"server.podLabels=false,server.lineageLabels=false,policyReports=true,placementRecords.enabled=true"},
+		Flags:  []string{"--policy-reports=200ms"},
+	})
 	objects.Must(t, err)
 	crds, err := platform.Manifests("test/testdata/published")
 	objects.Must(t, err)
-	roles, err := platform.Rendered(ctx, []string{"policyReports=true", "placementRecords.enabled=true"}, "rbac/policy-reports.yaml", "rbac/placement-records.yaml")
-	objects.Must(t, err)
-	objects.Must(t, p.Apply(ctx, append(crds, roles...)...))
+	objects.Must(t, p.Apply(ctx, crds...))
 
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "a"}}
 	class.Spec.NodeSelector = map[string]string{zoneKey: "a"}
@@ -45,10 +46,7 @@ func TestServerReports_FollowTheSettings(t *testing.T) {
 		objects.Must(t, p.Client.Create(ctx, object))
 	}
 	objects.Must(t, cp.AddNodes(ctx, []controlplane.NodeSpec{{Name: "a", Labels: class.Spec.NodeSelector}}))
-	objects.Must(t, p.Serve(ctx, platform.Options{Flags: []string{
-		"--pod-labels=false", "--lineage-labels=false", "--policy-reports=200ms", "--placement-records=1h", "--placement-records-namespace=" + platform.Namespace,
-	}}))
-	objects.Must(t, p.Webhooks(ctx, p.URL))
+	objects.Must(t, p.Start(ctx))
 	newPod := func(name string) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Image: "example.com/app:1"}}}}
 	}

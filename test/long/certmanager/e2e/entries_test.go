@@ -35,7 +35,7 @@ const (
 // releasedValues are the installations of release 0.16.0 that the tests upgrade.
 var releasedValues = []string{
 	"",
-	entries.LabelledOnly,
+	platform.LabelledOnly,
 	"platformNamespaces.mode=deny,previews.enabled=false,gkeAutopilot=true",
 	"reservedNodes.mode=warn,platformNamespaces.labelKey=example.org/tenant,server.podLabels=false",
 }

@@ -1,4 +1,4 @@
-defaultValues: true
+wholeCluster: true
 turnsOn: reservedNodes
 prepare: delete pod cache -n shop
 reported: [shop/db]

@@ -1,3 +1,3 @@
-defaultValues: true
+wholeCluster: true
 score: a breaking change fails
 reported: [shop/web]

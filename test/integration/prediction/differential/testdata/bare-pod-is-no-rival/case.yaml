@@ -1,1 +1,2 @@
 score: a harmless change passes
+labelledOnly: true

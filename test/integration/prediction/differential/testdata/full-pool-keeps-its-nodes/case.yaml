@@ -1,2 +1,2 @@
-defaultValues: true
+wholeCluster: true
 score: a harmless change passes

@@ -1,1 +1,2 @@
 score: a breaking change fails
+labelledOnly: true

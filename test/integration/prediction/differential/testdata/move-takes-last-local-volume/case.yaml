@@ -1,3 +1,3 @@
-defaultValues: true
+wholeCluster: true
 turnsOn: platformNamespaces.all
 reported: [another-team/db]

@@ -9,8 +9,8 @@ import (
 )
 
 // These problems start or end in an ungoverned namespace, which the default installation does not have.
-func TestAdvice_WithChartDefaults(t *testing.T) {
-	useChartDefaults(t)
+func TestAdvice_InUngovernedNamespace(t *testing.T) {
+	useLabelledOnly(t)
 	t.Run("adoption of a shared pool", checkAdoptionOfSharedPool)
 	checkCases(t, ungovernedCases)
 	t.Run("a node agent keeps its nodes", checkNodeAgentKeepsItsNodes)
@@ -19,8 +19,8 @@ func TestAdvice_WithChartDefaults(t *testing.T) {
 	t.Run("status reports an open reservation", checkStatusReportsOpenReservation)
 }
 
-// useChartDefaults replaces the package's cluster until the test ends. The test must not be parallel.
-func useChartDefaults(t *testing.T) {
+// useLabelledOnly replaces the package's cluster until the test ends. The test must not be parallel.
+func useLabelledOnly(t *testing.T) {
 	t.Helper()
 	sharedPlane, sharedInstallation := cp, installed
 	t.Cleanup(func() {
@@ -28,5 +28,5 @@ func useChartDefaults(t *testing.T) {
 		objects.Must(t, connectActors())
 	})
 	cp = controlplane.ForTest(t, controlplane.Options{})
-	objects.Must(t, setUp(t.Context(), platform.Options{}))
+	objects.Must(t, setUp(t.Context(), platform.Options{Values: []string{platform.LabelledOnly}}))
 }
