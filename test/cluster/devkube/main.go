@@ -1,6 +1,6 @@
 // Command devkube is a Kubernetes control plane in one binary. Depending on the name it is invoked
-// by, it runs as etcd, kube-apiserver, kube-controller-manager, kube-scheduler or kubectl. This
-// needs one link step instead of five. The tests and envtest start it through symlinks.
+// by, it runs as etcd, kube-apiserver, kube-controller-manager or kube-scheduler. This
+// needs one link step instead of four. The tests and envtest start it through symlinks.
 //
 // A build tag such as without_etcd omits a program and the dependencies that only it needs.
 package main

@@ -89,3 +89,7 @@ func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
+
+// Env returns the environment for a program that a test runs: the given variables, and a higher GOGC. With such small
+// heaps, the default would spend a third of the time of a kubectl command on garbage collection.
+func Env(variables ...string) []string { return append([]string{"GOGC=400"}, variables...) }

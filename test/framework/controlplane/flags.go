@@ -36,12 +36,10 @@ func (cp *ControlPlane) component(name string) (Process, error) {
 		return Process{}, err
 	}
 	return Process{
-		Name: name,
-		Path: path,
-		Args: append(args, cp.options.Flags[name]...),
-		// KWOK and kubectl read configuration from HOME. With such small heaps, the default GOGC
-		// would trigger a garbage collection every few requests.
-		Env:   []string{"HOME=" + cp.dir, "GOGC=300"},
+		Name:  name,
+		Path:  path,
+		Args:  append(args, cp.options.Flags[name]...),
+		Env:   Env("HOME=" + cp.dir), // KWOK reads configuration from HOME
 		Ready: cp.probe(name),
 	}, nil
 }

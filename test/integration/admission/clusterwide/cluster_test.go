@@ -58,7 +58,7 @@ func (c cluster) run(t *testing.T, stdin, line string) (int, string) {
 	path, err := controlplane.Binary(words[0])
 	objects.Must(t, err)
 	command := exec.CommandContext(t.Context(), path, words[1:]...)
-	command.Env, command.Stdin = []string{"HOME=" + c.ControlPlane.Dir(), "KUBECONFIG=" + c.ControlPlane.Kubeconfig()}, strings.NewReader("---\n"+stdin)
+	command.Env, command.Stdin = controlplane.Env("HOME="+c.ControlPlane.Dir(), "KUBECONFIG="+c.ControlPlane.Kubeconfig()), strings.NewReader("---\n"+stdin)
 	out, err := command.CombinedOutput()
 	if command.ProcessState == nil {
 		t.Fatal(err)

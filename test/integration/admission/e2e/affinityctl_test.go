@@ -27,7 +27,7 @@ func affinityctl(t *testing.T, kubeconfig string, args ...string) (stdout, stder
 	}
 	var out, errOut bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, args...)
-	command.Stdout, command.Stderr, command.Env = &out, &errOut, []string{"HOME=" + t.TempDir()}
+	command.Stdout, command.Stderr, command.Env = &out, &errOut, controlplane.Env("HOME="+t.TempDir())
 	err = command.Run()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)

@@ -93,7 +93,7 @@ func kubectl(t *testing.T, stdin string, args ...string) (stdout, stderr string,
 	var out, errOut bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, append([]string{"--kubeconfig", cp.Kubeconfig()}, args...)...)
 	command.Stdin, command.Stdout, command.Stderr = bytes.NewBufferString(stdin), &out, &errOut
-	command.Env = []string{"HOME=" + t.TempDir()}
+	command.Env = controlplane.Env("HOME=" + t.TempDir())
 	err = command.Run()
 	return out.String(), errOut.String(), err
 }

@@ -74,7 +74,7 @@ func run(t *testing.T, stdin, program string, args ...string) (string, error) {
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), path, args...)
-	command.Env, command.Stdin = []string{"HOME=" + cp.Dir(), "KUBECONFIG=" + cp.Kubeconfig()}, strings.NewReader("---\n"+stdin) // kubectl reads a leading { as JSON
+	command.Env, command.Stdin = controlplane.Env("HOME="+cp.Dir(), "KUBECONFIG="+cp.Kubeconfig()), strings.NewReader("---\n"+stdin) // kubectl reads a leading { as JSON
 	out, err := command.CombinedOutput()
 	return string(out), err
 }

@@ -208,7 +208,7 @@ func (b *twinBatch) run(t *testing.T, program, args string) twinWrite {
 	}
 	objects.Must(t, err)
 	command := exec.CommandContext(t.Context(), path, strings.Fields(args)...)
-	command.Env = []string{"HOME=" + b.ControlPlane.Dir(), "KUBECONFIG=" + b.ControlPlane.Kubeconfig()}
+	command.Env = controlplane.Env("HOME="+b.ControlPlane.Dir(), "KUBECONFIG="+b.ControlPlane.Kubeconfig())
 	command.Stdin = strings.NewReader(b.manifests())
 	out, err := command.CombinedOutput()
 	if err != nil {

@@ -235,7 +235,7 @@ func runKubectl(t *testing.T, command string) {
 		t.Fatalf("run %q: %v", command, err)
 	}
 	run := exec.CommandContext(context.WithoutCancel(t.Context()), "sh", "-c", `"$0" `+args, path)
-	run.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + cp.Kubeconfig(), "PATH=" + os.Getenv("PATH")}
+	run.Env = controlplane.Env("HOME="+t.TempDir(), "KUBECONFIG="+cp.Kubeconfig(), "PATH="+os.Getenv("PATH"))
 	var message bytes.Buffer
 	run.Stdout, run.Stderr = &message, &message
 	if err := run.Run(); err != nil {

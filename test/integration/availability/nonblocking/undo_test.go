@@ -24,7 +24,7 @@ func adoptUndo(t *testing.T, namespace string, flags ...string) (string, error) 
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), path, append([]string{"adopt", namespace, "--undo", "--kubeconfig", cp.Kubeconfig()}, flags...)...)
-	command.Env = []string{"HOME=" + t.TempDir()}
+	command.Env = controlplane.Env("HOME=" + t.TempDir())
 	out, err := command.CombinedOutput()
 	return string(out), err
 }

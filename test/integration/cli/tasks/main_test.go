@@ -33,7 +33,7 @@ func (u user) run(t *testing.T, line string) (string, int) {
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), path, words[1:]...)
-	command.Env = []string{"HOME=" + u.home, "KUBECONFIG=" + u.kubeconfig}
+	command.Env = controlplane.Env("HOME="+u.home, "KUBECONFIG="+u.kubeconfig)
 	out, err := command.CombinedOutput()
 	if err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)

@@ -60,7 +60,7 @@ func shell(t *testing.T, cp *controlplane.ControlPlane, line string) string {
 		path = filepath.Dir(program) + ":" + path
 	}
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", line)
-	cmd.Env = []string{"PATH=" + path, "KUBECONFIG=" + cp.Kubeconfig(), "HOME=" + t.TempDir()}
+	cmd.Env = controlplane.Env("PATH="+path, "KUBECONFIG="+cp.Kubeconfig(), "HOME="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	if t.Logf("$ %s\n%s", line, out); err != nil {
 		t.Fatal(err)

@@ -107,7 +107,7 @@ func (a adoptionFixture) adopt(t *testing.T, code int, flags ...string) *adoptio
 	}
 	var out, said bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, append([]string{"adopt", a.namespace, "-o", "json", "--kubeconfig", cp.Kubeconfig()}, flags...)...)
-	command.Stdout, command.Stderr, command.Env = &out, &said, []string{"HOME=" + t.TempDir()}
+	command.Stdout, command.Stderr, command.Env = &out, &said, controlplane.Env("HOME="+t.TempDir())
 	began := time.Now()
 	if err := command.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)

@@ -149,7 +149,7 @@ func runInTenant(t *testing.T, args string) string {
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), path, append(strings.Fields(args), "-n", tenantNamespace, "--kubeconfig", cp.Kubeconfig())...)
-	command.Env = []string{"HOME=" + t.TempDir()}
+	command.Env = controlplane.Env("HOME=" + t.TempDir())
 	out, err := command.CombinedOutput()
 	return fmt.Sprint(string(out), err)
 }

@@ -217,7 +217,7 @@ func runCommand(t *testing.T, kubeconfig, args string) (string, int) {
 	}
 	var said bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, platform.WithLabelledOnlyFlags(strings.Split(args, " ")...)...)
-	command.Stdout, command.Stderr, command.Env = &said, &said, []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + kubeconfig}
+	command.Stdout, command.Stderr, command.Env = &said, &said, controlplane.Env("HOME="+t.TempDir(), "KUBECONFIG="+kubeconfig)
 	if err := command.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func run(ctx context.Context, stdin, program string, args ...string) (string, er
 
 	var stderr bytes.Buffer
 	command := exec.CommandContext(ctx, path, args...)
-	command.Env = []string{"HOME=" + cp.Dir(), "KUBECONFIG=" + cp.Kubeconfig()}
+	command.Env = controlplane.Env("HOME="+cp.Dir(), "KUBECONFIG="+cp.Kubeconfig())
 	command.Stdin, command.Stderr = strings.NewReader("---\n"+stdin), &stderr // kubectl reads a leading { as JSON
 	out, err := command.Output()
 	if err != nil {

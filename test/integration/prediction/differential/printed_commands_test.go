@@ -79,7 +79,7 @@ func (c *cluster) shell(user, line string, stdin []byte) shellResult {
 	var stdout, stderr strings.Builder
 	command := exec.CommandContext(c.t.Context(), "sh", "-ec", line)
 	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(stdin), &stdout, &stderr
-	command.Env = []string{"HOME=" + c.cp.Dir(), "PATH=" + c.programs, "KUBECONFIG=" + c.kubeconfigs[user]}
+	command.Env = controlplane.Env("HOME="+c.cp.Dir(), "PATH="+c.programs, "KUBECONFIG="+c.kubeconfigs[user])
 	if err := command.Run(); command.ProcessState == nil {
 		c.t.Fatalf("%s: %v", line, err)
 	}

@@ -188,7 +188,7 @@ func (c commands) command(stdin, program string, args ...string) *exec.Cmd {
 		c.Fatal(err)
 	}
 	command := exec.CommandContext(c.Context(), path, append(args, "-n", c.name)...)
-	command.Env = []string{"HOME=" + c.TempDir(), "KUBECONFIG=" + cp.Kubeconfig()}
+	command.Env = controlplane.Env("HOME="+c.TempDir(), "KUBECONFIG="+cp.Kubeconfig())
 	command.Stdin = strings.NewReader("---\n" + strings.ReplaceAll(stdin, "NAME", c.name)) // kubectl reads a leading { as JSON
 	return command
 }

@@ -28,7 +28,7 @@ func program(t *testing.T, name string, input []byte, args ...string) []byte {
 	var out, problems bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, args...)
 	command.Stdin, command.Stdout, command.Stderr = bytes.NewReader(input), &out, &problems
-	command.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + cp.Kubeconfig()}
+	command.Env = controlplane.Env("HOME="+t.TempDir(), "KUBECONFIG="+cp.Kubeconfig())
 	if err := command.Run(); err != nil {
 		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, problems.String())
 	}

@@ -133,10 +133,10 @@ func run(t *testing.T, plan []byte) (string, error) {
 	var out bytes.Buffer
 	shell := exec.CommandContext(t.Context(), "sh")
 	shell.Stdin, shell.Stdout, shell.Stderr = bytes.NewReader(plan), &out, &out
-	shell.Env = []string{
-		"PATH=" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH"), "HOME=" + folder, "KUBECONFIG=" + cp.Kubeconfig(),
-		"MAINTAIN=" + command, "LOG=" + log,
-	}
+	shell.Env = controlplane.Env(
+		"PATH="+filepath.Dir(kubectl)+":"+os.Getenv("PATH"), "HOME="+folder, "KUBECONFIG="+cp.Kubeconfig(),
+		"MAINTAIN="+command, "LOG="+log,
+	)
 	if err := shell.Run(); err != nil {
 		return "", fmt.Errorf("%w\n%s\nof\n%s", err, out.String(), plan)
 	}
