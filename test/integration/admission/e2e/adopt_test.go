@@ -19,9 +19,12 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
+// These tests adopt an ungoverned namespace, which the default installation does not have.
+
 // Twenty running releases name a class, and half of them violate it. Without any edit to a release,
 // admission must do what affinityctl adopt predicted.
 func TestAdopt_AdoptedNamespaceMatchesPrediction(t *testing.T) {
+	useOwnCluster(t, labelledOnly)
 	s := newAdoptionFixture(t, "adopted")
 	after, code := s.adopt(t, "--apply")
 	if code != 1 || after.Mode != policy.Audit || after.Next != "" || after.Audit.Summary.Underived != 0 {
@@ -41,6 +44,7 @@ func outageDuration() time.Duration {
 // The releases are created and the namespace is labelled while the webhook configurations are
 // deleted and the server is down.
 func TestAdopt_AdoptedAfterOutage(t *testing.T) {
+	useOwnCluster(t, labelledOnly)
 	if _, output, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook-admission"); err != nil {
 		t.Fatal(err, output)
 	}
@@ -57,8 +61,9 @@ func TestAdopt_AdoptedAfterOutage(t *testing.T) {
 // The leader is killed after it has started to derive the releases. The webhook configurations point
 // to the other replica.
 func TestAdopt_AdoptedDuringLeaderFailover(t *testing.T) {
+	useOwnCluster(t, labelledOnly)
 	other := *env
-	process, err := other.Process(t.Context(), "other", platform.Options{})
+	process, err := other.Process(t.Context(), "other", labelledOnly)
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	objects.Must(t, env.Webhooks(t.Context(), other.URL))
@@ -150,7 +155,7 @@ func (s *adoptionFixture) checkPrediction(t *testing.T) {
 // A class that is named only in a valuesFrom ConfigMap appears in the plan, and is derived before
 // the namespace switches to deny.
 func TestAdopt_AdoptedWithClassFromConfigMap(t *testing.T) {
-	t.Parallel()
+	useOwnCluster(t, labelledOnly)
 	s := &adoptionFixture{ns: createNamespace(t, "adopted-noted", nil), workloads: make([]adoptedWorkload, 1)}
 	r := release{s.ns, "web", ""}.object()
 	r.Object["spec"].(map[string]any)["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": "common"}}

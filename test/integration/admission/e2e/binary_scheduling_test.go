@@ -61,7 +61,7 @@ func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-scope")
 	other := s
-	other.namespace = createNamespace(t, "bin-scope-other", nil)
+	other.namespace = audited(t, "bin-scope-other")
 	other.runPods(t, testPod{name: "web", tags: "web", on: s.a}, testPod{name: "batch", tags: "batch", on: s.b})
 	s.expectUnschedulable(t, affinityMismatch, testPod{name: "with", affinity: `{"require_with_tag":["web"]}`})
 	s.expectOnNode(t, s.b, testPod{name: "without", affinity: `{"require_without_tag":["batch"]}`, only: s.b})

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
-// testbed is three nodes reserved for one test, and an ungoverned namespace. The webhook denies
+// testbed is three nodes reserved for one test, and a namespace in audit mode. The webhook denies
 // nothing there, so a test sees how the scheduler treats the translated terms.
 type testbed struct{ name, namespace, a, b, c string }
 
@@ -28,7 +28,7 @@ const testbedLabel = "example.org/stage"
 // taint.
 func newTestbed(t *testing.T, name string, tainted ...string) testbed {
 	t.Helper()
-	s := testbed{name, createNamespace(t, name, nil), name + "-a", name + "-b", name + "-c"}
+	s := testbed{name, audited(t, name), name + "-a", name + "-b", name + "-c"}
 	for _, node := range []string{s.a, s.b, s.c} {
 		spec := controlplane.NodeSpec{Name: node, Labels: map[string]string{testbedLabel: name}}
 		if slices.Contains(tainted, node) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"os/exec"
 	"testing"
 
@@ -11,12 +12,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
-const enforce = "affinity.cozystack.io/enforce"
+const (
+	enforce     = "affinity.cozystack.io/enforce"
+	systemLabel = "cozystack.io/system"
+)
 
 // governed creates a namespace in deny mode and returns its name.
 func governed(t testing.TB, name string) string {
@@ -33,9 +38,19 @@ func governedWithClass(t testing.TB, name string) string {
 	return name
 }
 
+// audited creates a namespace in audit mode, where the server denies nothing, and returns its name.
+func audited(t testing.TB, name string) string {
+	t.Helper()
+	return createNamespace(t, name, map[string]string{enforce: "audit"})
+}
+
+// createNamespace turns injection off, unless the labels turn it on. Most tests here are about validation, and
+// injection would repair their Pods.
 func createNamespace(t testing.TB, name string, labels map[string]string) string {
 	t.Helper()
-	if err := cp.CreateNamespace(t.Context(), name, labels); err != nil {
+	all := map[string]string{policy.InjectLabel: "false"}
+	maps.Copy(all, labels)
+	if err := cp.CreateNamespace(t.Context(), name, all); err != nil {
 		t.Fatal(err)
 	}
 	return name

@@ -80,7 +80,7 @@ func TestDerivedLabels_LineageLabelsDisabled(t *testing.T) {
 	ns := governed(t, "ceded")
 	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
 	second := *env
-	process, err := second.Process(t.Context(), "affinity-webhook-ceding", platform.Options{Flags: []string{"--lineage-labels=false"}})
+	process, err := second.Process(t.Context(), "affinity-webhook-ceding", platform.Options{Values: []string{"server.lineageLabels=false"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,6 +89,7 @@ func TestDerivedLabels_LineageLabelsDisabled(t *testing.T) {
 	}
 	want := []review.PatchOp{
 		{Op: "add", Path: "/metadata/labels/apps.cozystack.io~1affinity-class", Value: "dc1"},
+		{Op: "add", Path: "/metadata/annotations", Value: map[string]any{"affinity.cozystack.io/asked": "true"}},
 	}
 	answer := post(t, second.URL+"/mutate-pod", reviewOf(t, forgeLabels(w.pod())))
 	var got []review.PatchOp

@@ -28,15 +28,27 @@ const zone = "topology.kubernetes.io/zone"
 var (
 	cp  *controlplane.ControlPlane
 	env *platform.Platform
+
+	clusterOptions = controlplane.Options{Audit: true, WebhookClientCertificate: true}
+	labelledOnly   = platform.Options{Values: []string{platform.LabelledOnly}}
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{Audit: true, WebhookClientCertificate: true}, setUpCluster)
+	harness.Main(m, &cp, clusterOptions, func(ctx context.Context) error { return setUpCluster(ctx, platform.Options{}) })
 }
 
-func setUpCluster(ctx context.Context) error {
+// useOwnCluster replaces the package's cluster until the test ends. The test must not be parallel.
+func useOwnCluster(t *testing.T, options platform.Options) {
+	t.Helper()
+	sharedPlane, sharedEnv := cp, env
+	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
+	cp = controlplane.ForTest(t, clusterOptions)
+	objects.Must(t, setUpCluster(t.Context(), options))
+}
+
+func setUpCluster(ctx context.Context, options platform.Options) error {
 	var err error
-	if env, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	if env, err = platform.Install(ctx, cp, options); err != nil {
 		return err
 	}
 	for _, dc := range []string{"dc1", "dc2"} {

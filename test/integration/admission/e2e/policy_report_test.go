@@ -93,7 +93,7 @@ func TestPolicyReport_MatchesAudit(t *testing.T) {
 	objects.Must(t, env.Client.Update(t.Context(), role))
 	counts("map[error:1 fail:0 warn:0]")
 
-	if _, output, err := kubectl(t, "", "label", "ns", space, enforce+"-"); err != nil {
+	if _, output, err := kubectl(t, "", "label", "ns", space, systemLabel+"=true"); err != nil {
 		t.Fatal(err, output)
 	}
 	harness.Holds(t, "a namespace that is not governed has no report", func() bool { return apierrors.IsNotFound(read()) })

@@ -9,13 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// newGovernedTestbed returns two testbeds on the same nodes: one with a governed namespace and one
-// with an ungoverned namespace.
+// newGovernedTestbed returns two testbeds on the same nodes: one with a namespace in deny mode and one
+// with a namespace in audit mode.
 func newGovernedTestbed(t *testing.T, name string) (s, other testbed) {
 	t.Helper()
 	s = newTestbed(t, name)
 	other = s
-	s.namespace, other.namespace = governed(t, name+"-governed"), createNamespace(t, name+"-other", nil)
+	s.namespace, other.namespace = governed(t, name+"-governed"), audited(t, name+"-other")
 	return s, other
 }
 

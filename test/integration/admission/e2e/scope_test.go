@@ -16,11 +16,21 @@ import (
 )
 
 // The webhook is never called for system namespaces, even if they have the enforce label.
-func TestScope_SkipsSystemAndUngovernedNamespaces(t *testing.T) {
+func TestScope_SkipsSystemNamespaces(t *testing.T) {
 	setDenyLabel(t, metav1.NamespaceSystem)
 	setDenyLabel(t, platform.Namespace)
-	createNamespace(t, "plain", nil)
-	createNamespace(t, "addon", map[string]string{enforce: "deny", "cozystack.io/system": "true"})
+	createNamespace(t, "addon", map[string]string{enforce: "deny", systemLabel: "true"})
+	expectNoReviews(t, metav1.NamespaceSystem, platform.Namespace, "addon")
+}
+
+func TestLabelledOnly_SkipsNamespaceWithoutLabel(t *testing.T) {
+	useOwnCluster(t, labelledOnly)
+	expectNoReviews(t, createNamespace(t, "plain", nil))
+}
+
+// expectNoReviews checks that the API server does not call the webhook for the Pods of the namespaces.
+func expectNoReviews(t *testing.T, spaces ...string) {
+	t.Helper()
 	governedWithClass(t, "asked") // created last: once it is enforced, the API server has seen the earlier labels too
 	log := openAuditLog(t)
 	harness.Eventually(t, func() error {
@@ -29,7 +39,6 @@ func TestScope_SkipsSystemAndUngovernedNamespaces(t *testing.T) {
 		}
 		return nil
 	})
-	spaces := []string{metav1.NamespaceSystem, platform.Namespace, "plain", "addon"}
 	for _, ns := range spaces {
 		if err := tryMissingOwner(t, ns); err != nil {
 			t.Errorf("a Pod with a broken owner in %s: %v", ns, err)

@@ -95,7 +95,7 @@ func TestTemplate_ViolationGetsWarning(t *testing.T) {
 	ns := governed(t, "template")
 	bare := deploy(t, release{ns, "web", "dc1"})
 	lost := deploy(t, release{ns, "lost", "dc8"})
-	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
+	audited := deploy(t, release{audited(t, "template-audit"), "web", "dc1"})
 	for kind, object := range workloadsByKind(bare) {
 		want := []string{kind + " template/web (Bucket web): its Pods will be denied: " + lacksZone("dc1") + "; " + deliverToPods("web")}
 		if kind == "DaemonSet" { // its fix names two ways, so it does not fit into the same warning

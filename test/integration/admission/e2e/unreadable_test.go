@@ -8,8 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/test/framework/controlplane"
-	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook/review/verdict"
 )
 
@@ -18,10 +17,7 @@ import (
 // It needs a control plane of its own, because the group stays missing from discovery for minutes
 // after the APIService is restored.
 func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
-	sharedPlane, sharedEnv := cp, env
-	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
-	cp = controlplane.ForTest(t, controlplane.Options{})
-	objects.Must(t, setUpCluster(t.Context()))
+	useOwnCluster(t, platform.Options{})
 
 	ns := governed(t, "codes-away")
 	pod := deploy(t, release{ns, "web", "dc1"}).pod()

@@ -57,7 +57,7 @@ func violatingPods() []violatingPod {
 // test creates each witness as a node, and checks that the scheduler binds the Pod to it and that
 // the class does not count it.
 func TestWitness_AcceptedByPodAndOutsideClass(t *testing.T) {
-	enforced, free := governed(t, "witness"), createNamespace(t, "witness-free", nil)
+	enforced, free := governed(t, "witness"), audited(t, "witness-free")
 	racks := &v1alpha1.AffinityClass{}
 	fromUnstructured(t, &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"name": "racks"}, "spec": map[string]any{"nodeSelectorTerms": []any{
 		map[string]any{"matchExpressions": []any{requirement(zone, "In", "dc1"), requirement("disk", "In", "ssd")}},

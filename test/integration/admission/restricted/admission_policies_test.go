@@ -1,6 +1,7 @@
 package restricted_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -90,9 +91,15 @@ func TestTenant_CannotNominateNode(t *testing.T) {
 
 func TestBinding_DeniedInPlatformNamespace(t *testing.T) {
 	const key = "platform.example.org/tenant"
-	policies, err := platform.Rendered(t.Context(), []string{"platformNamespaces.labelKey=" + key}, "policy/mirror-binding.yaml")
-	objects.Must(t, err)
-	objects.Must(t, env.Apply(t.Context(), policies...))
+	applyPolicy := func(values ...string) {
+		ctx := context.WithoutCancel(t.Context())
+		policies, err := platform.Rendered(ctx, values, "policy/mirror-binding.yaml")
+		objects.Must(t, err)
+		objects.Must(t, env.Apply(ctx, policies...))
+	}
+	applyPolicy(platform.LabelledOnly, "platformNamespaces.labelKey="+key)
+	t.Cleanup(func() { applyPolicy() })
+
 	a, p := newTenant(t, "governed", []string{"dc1"}), pod(selectInside)
 	a.tryCreate(p)
 	label := func(labels string) {

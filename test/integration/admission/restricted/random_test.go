@@ -177,7 +177,7 @@ func randomTargets(t *testing.T) []target {
 		if defaultClass != "" {
 			annotations[policy.DefaultClassAnnotation] = defaultClass
 		}
-		return newNamespace(t, name, name, map[string]string{policy.EnforceLabel: "deny"}, annotations)
+		return newNamespace(t, name, name, map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "false"}, annotations)
 	}
 	injected := func(a *tenantEnv) *tenantEnv {
 		a.labels[policy.InjectLabel] = "true"

@@ -45,7 +45,12 @@ func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
 	objects.Must(t, env.Client.Create(t.Context(), tenant))
-	return newNamespace(t, name, "tenant-"+name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
+	return newNamespace(t, name, "tenant-"+name, tenantLabels(), nil)
+}
+
+// tenantLabels turns injection off, so that the server validates a Pod exactly as the tenant wrote it.
+func tenantLabels() map[string]string {
+	return map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "false", policy.TenantLabel: "true"}
 }
 
 // childName is the name of the Tenant that newChild creates.
@@ -56,7 +61,7 @@ func (a *tenantEnv) newChild() *tenantEnv {
 	a.t.Helper()
 	objects.Must(a.t, a.user.Create(a.ctx, &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: childName}}))
 	name := a.namespace + "-" + childName
-	child := newNamespace(a.t, name, name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
+	child := newNamespace(a.t, name, name, tenantLabels(), nil)
 	child.parent = a
 	return child
 }

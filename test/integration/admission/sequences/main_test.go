@@ -33,7 +33,7 @@ func setUp(ctx context.Context) error {
 		return err
 	}
 	for _, name := range spaces {
-		labels := map[string]string{"affinity.cozystack.io/enforce": "deny"}
+		labels := map[string]string{"affinity.cozystack.io/enforce": "deny", "affinity.cozystack.io/inject": "false"} // the model has no injection
 		if name != plain {
 			labels["affinity.cozystack.io/tenant"] = "true"
 		}

@@ -20,10 +20,11 @@ import (
 
 const enforce = "affinity.cozystack.io/enforce"
 
-// createGovernedNamespace creates a namespace in deny mode and returns its name.
+// createGovernedNamespace creates a namespace in deny mode and returns its name. Injection is off, because it would
+// repair the bad Pods.
 func createGovernedNamespace(t *testing.T, name string) string {
 	t.Helper()
-	return createNamespace(t, name, map[string]string{enforce: "deny"})
+	return createNamespace(t, name, map[string]string{enforce: "deny", "affinity.cozystack.io/inject": "false"})
 }
 
 // createTwoClassNamespace creates a namespace in deny mode with a release of class dc2. Next to

@@ -57,12 +57,12 @@ var defaultKinds = []ownerKind{
 var unknownKind = ownerKind{"example.org", "Widget", "widgets"}
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, setUp)
+	harness.Main(m, &cp, controlplane.Options{}, func(ctx context.Context) error { return setUp(ctx, platform.Options{}) })
 }
 
-func setUp(ctx context.Context) error {
+func setUp(ctx context.Context, options platform.Options) error {
 	var err error
-	if installed, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	if installed, err = platform.Install(ctx, cp, options); err != nil {
 		return err
 	}
 	for _, kind := range append([]ownerKind{unknownKind}, defaultKinds...) {

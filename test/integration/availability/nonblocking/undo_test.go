@@ -14,8 +14,19 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
+	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
+
+// useLabelledOnly replaces the package's cluster until the test ends, because the default installation has no
+// ungoverned namespace to return to. The test must not be parallel.
+func useLabelledOnly(t *testing.T) {
+	t.Helper()
+	sharedPlane, sharedInstallation := cp, installed
+	t.Cleanup(func() { cp, installed = sharedPlane, sharedInstallation })
+	cp = controlplane.ForTest(t, controlplane.Options{})
+	objects.Must(t, setUp(t.Context(), platform.Options{Values: []string{platform.LabelledOnly}}))
+}
 
 func adoptUndo(t *testing.T, namespace string, flags ...string) (string, error) {
 	t.Helper()
@@ -51,6 +62,7 @@ func enforceLabel(t *testing.T, name string) string {
 
 // After --undo --apply, each release equals its twin in a namespace that was never governed.
 func TestAdoptUndo_RestoresReleases(t *testing.T) {
+	useLabelledOnly(t)
 	governed, plain := governedNamespace(t, "undo", policy.Deny), "undo-plain"
 	if err := cp.CreateNamespace(t.Context(), plain, nil); err != nil {
 		t.Fatal(err)
@@ -109,16 +121,12 @@ func TestAdoptUndo_RestoresReleases(t *testing.T) {
 // Without its own label, a platform namespace would take the platform's stricter mode.
 func TestAdoptUndo_KeepsLabelOfPlatformNamespace(t *testing.T) {
 	const name, platformLabel = "undo-platform", "platform.example.org/tenant"
-	hooks, err := platform.Rendered(t.Context(), []string{"platformNamespaces.labelKey=" + platformLabel}, "webhook/mutating.yaml")
-	if err == nil {
-		err = installed.Point(t.Context(), installed.URL, hooks...)
-	}
-	if err == nil {
-		err = cp.CreateNamespace(t.Context(), name, map[string]string{policy.EnforceLabel: "audit", platformLabel: "a"})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	useLabelledOnly(t)
+	hooks, err := platform.Rendered(t.Context(), []string{platform.LabelledOnly, "platformNamespaces.labelKey=" + platformLabel}, "webhook/mutating.yaml")
+	objects.Must(t, err)
+	objects.Must(t, installed.Point(t.Context(), installed.URL, hooks...))
+	objects.Must(t, cp.CreateNamespace(t.Context(), name, map[string]string{policy.EnforceLabel: "audit", platformLabel: "a"}))
+
 	wantRefusal := func(flags ...string) {
 		t.Helper()
 		if out, err := adoptUndo(t, name, flags...); err == nil || !strings.Contains(out, "excludedNamespaces") || enforceLabel(t, name) != "audit" {

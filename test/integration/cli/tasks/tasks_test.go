@@ -22,19 +22,15 @@ func TestTasks(t *testing.T) {
 	admin.waitForStatus(t, 1, "server Problem NotInstalled", "kubernetes OK", "cert-manager Warning", "permissions OK")
 
 	installed := install(t, cp)
-	admin.mustRun(t, "kubectl label namespace enforced-probe "+policy.EnforceLabel+"-")
-	admin.waitForStatus(t, 0, "webhook OK", "certificate OK", "namespaces Warning NotGoverned", "classes OK")
+	admin.waitForStatus(t, 0, "webhook OK", "certificate OK", "classes OK")
 
 	t.Run("an admin restricts a namespace to a class", func(t *testing.T) { restrictNamespace(t, cp, admin) })
 	t.Run("a tenant fixes a Deployment without Pods", func(t *testing.T) { fixDeployment(t, installed, admin) })
 
 	t.Run("status uses the server's settings", func(t *testing.T) {
-		// Upgrade waits for a denial in this namespace.
-		admin.mustRun(t, "kubectl label namespace enforced-probe "+policy.EnforceLabel+"=deny")
 		// The server gets a platform label that the webhook configurations lack.
-		if err := installed.Upgrade(t.Context(), platform.Options{Flags: []string{"--platform-label=" + platformLabel, "--platform-mode=warn"}}); err != nil {
-			t.Fatal(err)
-		}
+		options := platform.Options{Values: []string{platform.LabelledOnly}, Flags: []string{"--platform-label=" + platformLabel, "--platform-mode=warn"}}
+		objects.Must(t, installed.Upgrade(t.Context(), options))
 		createNamespace(t, cp, "by-platform", map[string]string{platformLabel: "true"})
 		admin.waitForStatus(t, 1, "webhook Problem WebhookNotCalled")
 		admin.mustRun(t, "kubectl label namespace by-platform "+platformLabel+"-")

@@ -97,10 +97,10 @@ func measureLiveUpdate(t testing.TB, tab context.Context, p *platform.Platform) 
 func TestLiveUpdates_RealCluster(t *testing.T) {
 	p := serveFixture(t)
 	cp, from := p.ControlPlane, []string{"--kubeconfig", p.ControlPlane.Kubeconfig()}
-	at := startLabelledOnlyUI(t, from...)
+	at := startUI(t, from...)
 	t.Run("the JSON of its dump", func(t *testing.T) {
 		dump := writeSnapshot(t, cp.Kubeconfig())
-		assertSameJSON(t, startLabelledOnlyUI(t, "--snapshot", dump), "--snapshot", dump)
+		assertSameJSON(t, startUI(t, "--snapshot", dump), "--snapshot", dump)
 	})
 
 	tab := openTab(t, screens[0])

@@ -34,7 +34,7 @@ func demoSnapshot(t *testing.T) string {
 // Unlike the fixture, the demo's objects are written by real controllers.
 func TestEveryView_DemoSnapshot(t *testing.T) {
 	draws.SkipUnlessLong(t, "runs the long tour")
-	at, narrow := startLabelledOnlyUI(t, "--snapshot", demoSnapshot(t)), screens[2]
+	at, narrow := startUI(t, "--snapshot", demoSnapshot(t)), screens[2]
 	tab := openTab(t, narrow)
 	base := logIn(t, tab, at)
 	for path, want := range map[string]string{

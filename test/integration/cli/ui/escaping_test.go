@@ -42,7 +42,7 @@ func hostileFixture(t *testing.T) string {
 }
 
 func TestEveryView_EscapesHostileNames(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", hostileFixture(t))
+	at := startUI(t, "--snapshot", hostileFixture(t))
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
 	for _, path := range []string{"/", "/namespaces", "/applications/analytics/-?workload=Deployment/crawler", "/nodes", "/nodes/fra1-b", "/applications", "/applications/tenant-acme/reports", "/classes", "/classes/frankfurt", "/denials",

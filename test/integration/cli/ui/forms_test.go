@@ -14,7 +14,7 @@ const (
 )
 
 func TestImpact_AnswersWhatWasEntered(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0], "status of 400", "status of 404") // for invalid input, and for the missing node
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/?namespace=analytics"))
 	follow(t, tab, `nav a[href*="/impact"]`)
@@ -44,7 +44,7 @@ func TestImpact_AnswersWhatWasEntered(t *testing.T) {
 }
 
 func TestForms_ConflictingInputsAreAnError(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0], "status of 400")
 	base := logIn(t, tab, at)
 
@@ -78,7 +78,7 @@ func TestImpact_KeepsTheManifest(t *testing.T) {
 	}
 	manifest.WriteString("# " + strings.Repeat("%", 760<<10) + "\n") // three times as long in the request
 
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0], "status of 400")
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/impact"), chromedp.Click(chromedp.CSS("details.ask summary")))
 	fill(t, tab, "[name=manifest]", manifest.String())
@@ -97,7 +97,7 @@ func TestImpact_KeepsTheManifest(t *testing.T) {
 
 func TestImpact_KeepsTheFormThatWasNotSubmitted(t *testing.T) {
 	const manifest = "{apiVersion: v1, kind: Namespace, metadata: {name: analytics}}"
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0])
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/impact"), chromedp.Click(chromedp.CSS("details.ask summary")))
 	fill(t, tab, "[name=manifest]", manifest)

@@ -25,7 +25,7 @@ func logIn(t *testing.T, tab context.Context, at string) string {
 
 func TestFilter_KeyboardUpdatesURL(t *testing.T) {
 	tab := openTab(t, screens[0])
-	do(t, tab, chromedp.Navigate(logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
+	do(t, tab, chromedp.Navigate(logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
 	for range 40 { // tab to the class selector
 		do(t, tab, chromedp.KeyEvent(kb.Tab))
 		if evaluate[string](t, tab, "document.activeElement.name || ''") == "class" {
@@ -42,7 +42,7 @@ func TestFilter_KeyboardUpdatesURL(t *testing.T) {
 
 func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 	tab := openTab(t, screens[0])
-	logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))
+	logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
 	evaluate[bool](t, tab, `document.querySelector("select[name=namespace]").value = "analytics", true`)
 	follow(t, tab, "form.filter button")
 	follow(t, tab, `nav a[href*="/applications"]`)
@@ -58,7 +58,7 @@ func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 
 func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {
 	tab := openTab(t, screens[0])
-	base := logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))
+	base := logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
 	do(t, tab, chromedp.Navigate(base+"/drain?node=fra1-a,fra1-b,fra1-c,fra2-a,fra2-b&parallel=4"))
 	const group = "Pod tenant-acme/postgres-5d8f-0, tenant-acme/postgres-5d8f-1"
 	assertShows(t, tab, "the plan", group, "Pod tenant-acme-shop/cart-5d8f-0")
@@ -72,7 +72,7 @@ func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {
 }
 
 func TestViews_WorkWithoutJavaScript(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0])
 	do(t, tab, chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
 		_, err := cdp.Call(ctx, target, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
@@ -122,7 +122,7 @@ func TestLiveUpdates_HiddenPageClosesStream(t *testing.T) {
 
 // With a no-referrer policy, a browser would send "Origin: null" for the UI's own forms.
 func TestForm_IsNotRejectedAsCrossOrigin(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0])
 	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/preview"))
 	evaluate[bool](t, tab, `document.querySelector("[name=object]").value = "pod/postgres-5d8f-0", document.querySelector("[name=namespace]").value = "tenant-acme", true`)

@@ -9,6 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // layoutFaults is a script that lists what is glued, cut or broken on a page.
@@ -66,7 +67,9 @@ func TestEveryView_Layout(t *testing.T) {
 	objects.Must(t, os.WriteFile(file, []byte(fixtureText(t)+longNames), 0o600))
 
 	// The rules decide which results the pages have to fit.
-	t.Run("labelled only", func(t *testing.T) { checkLayout(t, startLabelledOnlyUI(t, "--snapshot", file)) })
+	t.Run("labelled only", func(t *testing.T) {
+		checkLayout(t, startUI(t, platform.WithLabelledOnlyFlags("ui", "--snapshot", file)[1:]...))
+	})
 	t.Run("default rules", func(t *testing.T) { checkLayout(t, startUI(t, "--snapshot", file)) })
 }
 

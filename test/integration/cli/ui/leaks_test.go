@@ -22,7 +22,7 @@ import (
 )
 
 func TestToken_ReachesNoOtherLocalServer(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	printed, err := url.Parse(at)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestToken_ReachesNoOtherLocalServer(t *testing.T) {
 func TestManifest_StaysOutOfTheHistory(t *testing.T) {
 	const password = "hunter2"
 	manifest := previewManifest + "\n---\n{apiVersion: v1, kind: Secret, metadata: {name: db, namespace: tenant-acme}, stringData: {password: " + password + "}}\n"
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 
 	for _, path := range []string{"/preview", "/impact"} {
 		t.Run(path, func(t *testing.T) {

@@ -17,7 +17,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // browser is shared by all tests. Each test opens its own tab.
@@ -67,12 +66,6 @@ func startUI(t testing.TB, args ...string) string {
 	t.Helper()
 	at, _ := startUIProcess(t, args...)
 	return at
-}
-
-// startLabelledOnlyUI is startUI for a source without settings, whose server governs only labelled namespaces.
-func startLabelledOnlyUI(t testing.TB, args ...string) string {
-	t.Helper()
-	return startUI(t, append(platform.WithLabelledOnlyFlags("ui")[1:], args...)...)
 }
 
 func startUIProcess(t testing.TB, args ...string) (at string, pid int) {

@@ -17,7 +17,6 @@ import (
 
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // commandJSON returns the JSON output of affinityctl, whatever its exit status.
@@ -41,7 +40,7 @@ func commandJSON(t *testing.T, stdin string, args ...string) string {
 
 func TestViews_JSONMatchesCommands(t *testing.T) {
 	dump := fixtureFile(t)
-	assertSameJSON(t, startLabelledOnlyUI(t, "--snapshot", dump), "--snapshot", dump)
+	assertSameJSON(t, startUI(t, "--snapshot", dump), "--snapshot", dump)
 }
 
 // assertSameJSON checks that each view returns the same JSON as its command, run on the source that
@@ -101,7 +100,7 @@ func assertSameJSON(t *testing.T, at string, from ...string) {
 		if flag == "--snapshot" && slices.Contains([]string{"classes", "tenants", "denials"}, args[0]) {
 			flag = "-f"
 		}
-		want := commandJSON(t, stdin, append(platform.WithLabelledOnlyFlags(args...), flag, from[1])...)
+		want := commandJSON(t, stdin, append(args, flag, from[1])...)
 		harness.Eventually(t, func() error { // the UI's watch may lag
 			if status, got := get(base + path); got != want || status != http.StatusOK {
 				return fmt.Errorf("%s: %d: not what affinityctl %v says:\n%s", path, status, args, cmp.Diff(want, got))

@@ -17,7 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // nginxConfig logs users in with a password, and forwards the token of each. It keeps nginx's default of buffering
@@ -110,8 +109,8 @@ func startSharedUI(t *testing.T, cp *controlplane.ControlPlane) string {
 
 	address := freeAddress(t)
 	_, port, _ := net.SplitHostPort(address)
-	cmd := exec.CommandContext(t.Context(), program, platform.WithLabelledOnlyFlags("ui", "--behind-proxy", "--port", port,
-		"--server", config.Host, "--certificate-authority", authority, "--cache-dir", t.TempDir())...)
+	cmd := exec.CommandContext(t.Context(), program, "ui", "--behind-proxy", "--port", port,
+		"--server", config.Host, "--certificate-authority", authority, "--cache-dir", t.TempDir())
 	cmd.Stderr = t.Output()
 	objects.Must(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it

@@ -59,7 +59,7 @@ func awaitLive(t *testing.T, tab context.Context, want string) {
 
 func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 	cp := serveFixture(t).ControlPlane
-	at := startLabelledOnlyUI(t, "--kubeconfig", cp.Kubeconfig())
+	at := startUI(t, "--kubeconfig", cp.Kubeconfig())
 	open := func(t *testing.T, s screen, path string) context.Context {
 		tab := openTab(t, s, "status of 502", "status of 404")
 		base, token, _ := strings.Cut(at, "/?")
@@ -118,7 +118,7 @@ func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 func TestOldData_DeadAdmissionServerOnAQuietCluster(t *testing.T) {
 	p := serveFixture(t)
 	objects.Must(t, p.Start(t.Context()))
-	at := startLabelledOnlyUI(t, "--kubeconfig", p.ControlPlane.Kubeconfig())
+	at := startUI(t, "--kubeconfig", p.ControlPlane.Kubeconfig())
 	tab := openTab(t, screens[0])
 	logIn(t, tab, at)
 
@@ -199,7 +199,7 @@ func TestForbiddenPage_RecoversWithThePermission(t *testing.T) {
 
 func TestFilter_MatchesTheListAfterBack(t *testing.T) {
 	tab := openTab(t, screens[0])
-	do(t, tab, chromedp.Navigate(logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
+	do(t, tab, chromedp.Navigate(logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
 	fill(t, tab, "[name=class]", "fast-disk")
 	follow(t, tab, "form.filter button")
 	assertShows(t, tab, "the filtered list", "2 nodes")
@@ -214,7 +214,7 @@ func TestFilter_MatchesTheListAfterBack(t *testing.T) {
 
 func TestImpact_FormMatchesTheResultAfterBack(t *testing.T) {
 	tab := openTab(t, screens[0])
-	do(t, tab, chromedp.Navigate(logIn(t, tab, startLabelledOnlyUI(t, "--snapshot", fixtureFile(t)))+"/impact?what=label&of=fra1-a&to=rack%3Dr1"))
+	do(t, tab, chromedp.Navigate(logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))+"/impact?what=label&of=fra1-a&to=rack%3Dr1"))
 	for field, value := range map[string]string{"what": "mode", "of": "analytics", "to": "warn"} {
 		fill(t, tab, "[name="+field+"]", value)
 	}

@@ -51,11 +51,11 @@ func TestViews_InstalledServer(t *testing.T) {
 	acme, analysts := tenantKubeconfig(t, p, "tenant-acme", "tenant-acme-view"), tenantKubeconfig(t, p, "analytics", "analysts")
 
 	t.Run("an admin sees every view", func(t *testing.T) {
-		checkAllViews(t, startLabelledOnlyUI(t, "--kubeconfig", p.ControlPlane.Kubeconfig()), screen{"cluster", 1280, 800, false, 1})
+		checkAllViews(t, startUI(t, "--kubeconfig", p.ControlPlane.Kubeconfig()), screen{"cluster", 1280, 800, false, 1})
 	})
 
 	t.Run("a tenant lands on their namespace", func(t *testing.T) {
-		at := startLabelledOnlyUI(t, "--kubeconfig", acme)
+		at := startUI(t, "--kubeconfig", acme)
 		tab := openTab(t, screens[0])
 		logIn(t, tab, at)
 		for _, step := range []struct {
@@ -80,7 +80,7 @@ func TestViews_InstalledServer(t *testing.T) {
 	})
 
 	t.Run("a tenant names their namespace", func(t *testing.T) {
-		at := startLabelledOnlyUI(t, "--kubeconfig", analysts)
+		at := startUI(t, "--kubeconfig", analysts)
 		tab := openTab(t, screens[2], "status of 403")
 		base := logIn(t, tab, at)
 		assertShows(t, tab, "/", "Choose a namespace")

@@ -59,7 +59,7 @@ spec:
 `
 
 func TestEveryView_AllScreens(t *testing.T) {
-	at := startLabelledOnlyUI(t, "--snapshot", fixtureFile(t))
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	for _, s := range screens {
 		t.Run(s.name, func(t *testing.T) { checkAllViews(t, at, s) })
 	}
@@ -123,7 +123,7 @@ func TestWorkloads_LongAnnotationFitsThePage(t *testing.T) {
 	if err := os.WriteFile(file, []byte(fixtureText(t)+workload), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	at, tab := startLabelledOnlyUI(t, "--snapshot", file), openTab(t, screens[0])
+	at, tab := startUI(t, "--snapshot", file), openTab(t, screens[0])
 	base, _, _ := strings.Cut(at, "/?")
 	do(t, tab, chromedp.Navigate(at))
 	do(t, tab, chromedp.Navigate(base+"/applications"))

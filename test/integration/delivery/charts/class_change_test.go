@@ -21,7 +21,7 @@ import (
 // deployWithClass deploys a release that sets only its class and relies on delivery for the rest.
 func (r release) deployWithClass(t *testing.T, class string) {
 	t.Helper()
-	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), r.namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()

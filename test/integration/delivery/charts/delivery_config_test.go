@@ -1,8 +1,6 @@
 package charts_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
@@ -14,7 +12,7 @@ import (
 // edited, once the platform's configuration turns off delivery for its chart.
 func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
 	r := release{chart: small + "closed", namespace: "freed", values: map[string]any{"nodeSelector": map[string]any{zone: "dc1"}}}
-	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), r.namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()
@@ -24,12 +22,8 @@ func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
 	}
 	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
 
-	config := filepath.Join(t.TempDir(), "config.yaml")
-	if err := os.WriteFile(config, []byte("deliveries: [{chart: closed, delivery: none}]\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	other := *world
-	process, err := other.Process(t.Context(), "other", platform.Options{Flags: []string{"--config=" + config}})
+	process, err := other.Process(t.Context(), "other", platform.Options{Values: []string{"deliveries[0].chart=closed,deliveries[0].delivery=none"}})
 	objects.Must(t, err)
 	objects.Must(t, cp.Run(t.Context(), process))
 	objects.Must(t, world.Webhooks(t.Context(), other.URL))

@@ -148,7 +148,7 @@ func (r release) assertNothingDerived(t *testing.T) {
 func TestDelivery_ClosedSchemaRecordsEvent(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "closed", namespace: "closed-schema", annotations: map[string]string{"affinity.cozystack.io/class": "dc1"}}
-	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), r.namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()
@@ -164,7 +164,7 @@ func TestDelivery_ClosedSchemaRecordsEvent(t *testing.T) {
 func TestDelivery_StableUnderServerSideApply(t *testing.T) {
 	t.Parallel()
 	const namespace = "two-writers"
-	if err := cp.CreateNamespace(t.Context(), namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	for form, notes := range map[string]map[string]string{

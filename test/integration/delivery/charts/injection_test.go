@@ -28,7 +28,7 @@ func create(t *testing.T, objects ...client.Object) {
 }
 
 func governedNamespace(name string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{policy.EnforceLabel: "deny"}}}
+	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: withoutInjection()}}
 }
 
 // withClassAnnotation returns the HelmRelease with its annotations and without a class label. It names the class,

@@ -3,7 +3,6 @@ package charts_test
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,11 +27,8 @@ func TestMain(m *testing.M) {
 }
 
 func setUp(ctx context.Context) error {
-	config, err := filepath.Abs("testdata/server-config.yaml")
-	if err != nil {
-		return err
-	}
-	if world, err = platform.Install(ctx, cp, platform.Options{Flags: []string{"--config=" + config}}); err != nil {
+	var err error
+	if world, err = platform.Install(ctx, cp, platform.Options{Values: []string{"deliveries[0].chart=named-in-status,deliveries[0].delivery=pod"}}); err != nil {
 		return err
 	}
 	var specs []controlplane.NodeSpec
@@ -49,4 +45,10 @@ func setUp(ctx context.Context) error {
 		return err
 	}
 	return charts.Run(ctx, cp, ".")
+}
+
+// withoutInjection returns the labels of a namespace in deny mode without injection, which would hide a class that was
+// not delivered.
+func withoutInjection() map[string]string {
+	return map[string]string{"affinity.cozystack.io/enforce": "deny", "affinity.cozystack.io/inject": "false"}
 }

@@ -41,7 +41,7 @@ const (
 // deploy creates a governed namespace and the release in it.
 func (r release) deploy(t *testing.T) {
 	t.Helper()
-	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), r.namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	if err := world.Client.Create(t.Context(), r.object()); err != nil {

@@ -16,7 +16,7 @@ import (
 func TestValuesFrom_ClassTracksConfigMap(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "places", namespace: "taken", valuesFrom: "common", annotations: valuePaths("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}
-	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{policy.EnforceLabel: "deny"}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), r.namespace, withoutInjection()); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()

@@ -216,7 +216,7 @@ func runCommand(t *testing.T, kubeconfig, args string) (string, int) {
 		t.Fatal(err)
 	}
 	var said bytes.Buffer
-	command := exec.CommandContext(t.Context(), path, platform.WithLabelledOnlyFlags(strings.Split(args, " ")...)...)
+	command := exec.CommandContext(t.Context(), path, strings.Split(args, " ")...)
 	command.Stdout, command.Stderr, command.Env = &said, &said, controlplane.Env("HOME="+t.TempDir(), "KUBECONFIG="+kubeconfig)
 	if err := command.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)

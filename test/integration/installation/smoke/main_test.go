@@ -66,10 +66,11 @@ func inZone(zone string) map[string]string {
 	return map[string]string{corev1.LabelTopologyZone: zone}
 }
 
-// createNamespace creates a namespace that is governed in the given mode.
+// createNamespace creates a namespace that is governed in the given mode. Injection is off, so that a Pod is in its
+// class only if the class was delivered to its chart.
 func createNamespace(t *testing.T, name string, mode policy.Mode) string {
 	t.Helper()
-	if err := cp.CreateNamespace(t.Context(), name, map[string]string{policy.EnforceLabel: string(mode)}); err != nil {
+	if err := cp.CreateNamespace(t.Context(), name, map[string]string{policy.EnforceLabel: string(mode), policy.InjectLabel: "false"}); err != nil {
 		t.Fatal(err)
 	}
 	return name

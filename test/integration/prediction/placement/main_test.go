@@ -46,7 +46,7 @@ const (
 )
 
 func setUp(ctx context.Context) error {
-	world, err := platform.Install(ctx, cp, platform.Options{Flags: []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}})
+	world, err := platform.Install(ctx, cp, platform.Options{Values: []string{"placementRecords.enabled=true"}})
 	if err != nil {
 		return err
 	}

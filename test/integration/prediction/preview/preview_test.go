@@ -82,17 +82,17 @@ func scenarios() map[string]scenario {
 		return "{apiVersion: v1, kind: LimitRange, metadata: {name: limits}, spec: {limits: [{type: Container, " + item + "}]}}"
 	}
 	deny := map[string]string{policy.EnforceLabel: "deny"}
-	inject := map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "true"}
+	noInjection := map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "false"}
 	large := deployment{replicas: 2, request: "cpu: 3"}
 	return map[string]scenario{
-		"runtime": {labels: deny, objects: runtimeClass + "\n---\n" + class, deployment: deployment{replicas: 2, class: "NAME", spec: "runtimeClassName: NAME", request: "cpu: 2"},
+		"runtime": {labels: noInjection, objects: runtimeClass + "\n---\n" + class, deployment: deployment{replicas: 2, class: "NAME", spec: "runtimeClassName: NAME", request: "cpu: 2"},
 			nodes: []string{"", "NAME-b"}, dryRun: "1 of 2 Pods"},
 		"defaults": {labels: deny, objects: limitRange("default: {cpu: 3}"), deployment: deployment{replicas: 3}, nodes: []string{"", "NAME-a", "NAME-b"}, dryRun: "2 of 3 Pods"},
 		"limit":    {objects: limitRange("default: {cpu: 1}"), deployment: large, rejected: "must be less than or equal to cpu limit"},
 		"quota": {objects: "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {requests.cpu: 8}}}",
 			deployment: deployment{replicas: 1}, rejected: "must specify requests.cpu"},
-		"injected": {labels: inject, objects: class, deployment: deployment{replicas: 2, class: "NAME"}, nodes: []string{"NAME-b", "NAME-b"}, dryRun: "NAME-b 2"},
-		"denied":   {labels: deny, objects: class, deployment: deployment{replicas: 1, class: "NAME"}, rejected: "denied the request", dryRun: "no Pod would be created"},
+		"injected": {objects: class, deployment: deployment{replicas: 2, class: "NAME"}, nodes: []string{"NAME-b", "NAME-b"}, dryRun: "NAME-b 2"},
+		"denied":   {labels: noInjection, objects: class, deployment: deployment{replicas: 1, class: "NAME"}, rejected: "denied the request", dryRun: "no Pod would be created"},
 		"stalls":   {labels: deny, running: &large, deployment: large, nodes: []string{""}, dryRun: "stalls"},
 		"rolls": {running: &large, deployment: deployment{replicas: 2, request: "cpu: 3", strategy: "rollingUpdate: {maxUnavailable: 1}"},
 			nodes: []string{"NAME-a", "NAME-b"}},

@@ -15,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/framework/harness"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // These tests ask affinityctl about the drain of a node with one Pod, evict the Pod, and compare the
@@ -46,7 +45,7 @@ func checkForecast(t *testing.T, want forecast, input []byte, args ...string) {
 		Blockers, Stops []struct{ Reason string }
 	}
 	for _, command := range []string{"drain", "maintain"} {
-		out := program(t, "affinityctl", input, append(platform.WithLabelledOnlyFlags(command, "--require-absorb=false", "-o", "json"), args...)...)
+		out := program(t, "affinityctl", input, append([]string{command, "--require-absorb=false", "-o", "json"}, args...)...)
 		if err := json.Unmarshal(out, &said); err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,7 @@ const governedObjects = `
  annotations: {affinity.cozystack.io/default-class: east, affinity.cozystack.io/allowed-classes: "east,west,gpu"}}}
 `
 
-// The server stays installed until the control plane stops. It affects only the namespace team.
+// The server stays installed until the control plane stops.
 func TestDrain_WithInjection(t *testing.T) {
 	if _, err := platform.Install(cleanupContext(t), cp, platform.Options{}); err != nil {
 		t.Fatal(err)

@@ -1,1 +1,0 @@
-deliveries: [{chart: named-in-status, delivery: pod}]
