@@ -225,7 +225,7 @@ func reviewSubject(ctx context.Context, e *evaluate.Evaluator, in *inventory.Inv
 	}
 
 	v := new(e.Verdict(ctx, request))
-	v = verdictOfCopiedTemplate(ctx, e, in, s, v)
+	v = verdictWithOwnTemplate(ctx, e, in, s, v)
 
 	// Each Pod of a DaemonSet is pinned to one node, so its verdict can differ from that of the template. Evaluating
 	// a Pod for each node is expensive, so do that only if there is a sign of a problem.
