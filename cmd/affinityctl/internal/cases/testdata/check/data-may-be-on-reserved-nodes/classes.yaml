@@ -1,6 +1,4 @@
 ---
-{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "affinity-webhook-settings", "namespace": "kube-public", "uid": "ConfigMap-affinity-webhook-settings"}, "data": {"settings.json": "{\"namespace\": \"affinity-system\", \"name\": \"affinity-webhook\", \"tenantSource\": \"tenants\", \"platform\": {\"mode\": \"deny\", \"inject\": true, \"allMode\": \"warn\"}, \"reservedNodes\": {\"mode\": \"deny\"}, \"excludedNamespaces\": [\"affinity-system\", \"kube-system\"], \"unsatisfiableRequire\": \"Deny\"}"}}
----
 {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "general", "annotations": {"affinity.cozystack.io/is-default-class": "true"}, "uid": "AffinityClass-general"}, "spec": {"nodeSelector": {"pool": "general"}}}
 ---
 {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "cards", "uid": "AffinityClass-cards"}, "spec": {"nodeSelector": {"pool": "cards"}, "tolerations": [{"key": "dedicated", "value": "cards", "effect": "NoSchedule"}], "exclusive": {"taints": [{"key": "dedicated", "value": "cards", "effect": "NoSchedule"}], "namespaces": ["pay"]}}}

@@ -6,3 +6,9 @@ spec:
   tolerations: [{key: gpu, operator: Exists, effect: NoSchedule}]
   exclusive:
     taints: [{key: gpu, effect: NoSchedule}]
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: shop
+  labels: {affinity.cozystack.io/inject: "false"}

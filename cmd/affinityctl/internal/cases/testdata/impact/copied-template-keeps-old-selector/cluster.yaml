@@ -1,6 +1,4 @@
 ---
-{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "affinity-webhook-settings", "namespace": "kube-public"}, "data": {"settings.json": "{\"namespace\": \"affinity-system\", \"name\": \"affinity-webhook\", \"tenantSource\": \"tenants\", \"platform\": {\"mode\": \"deny\", \"inject\": true, \"allMode\": \"warn\"}, \"reservedNodes\": {\"mode\": \"deny\"}, \"excludedNamespaces\": [\"affinity-system\", \"kube-system\"], \"unsatisfiableRequire\": \"Deny\"}"}}
----
 {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "labels": {"affinity.cozystack.io/enforce": "deny"}}}
 ---
 {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a1", "labels": {"kubernetes.io/hostname": "a1", "kubernetes.io/os": "linux", "pool": "a"}}, "spec": {"taints": []}, "status": {"capacity": {"cpu": "4", "memory": "32Gi", "pods": "110"}, "allocatable": {"cpu": "4", "memory": "32Gi", "pods": "110"}, "conditions": [{"type": "Ready", "status": "True"}]}}

@@ -1,4 +1,3 @@
-{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "affinity-webhook-settings", "namespace": "kube-public"}, "data": {"settings.json": "{\"namespace\": \"affinity-system\", \"name\": \"affinity-webhook\", \"tenantSource\": \"tenants\", \"platform\": {\"mode\": \"warn\", \"inject\": true, \"allMode\": \"warn\"}, \"reservedNodes\": {\"mode\": \"deny\"}, \"excludedNamespaces\": [\"affinity-system\", \"kube-system\"], \"unsatisfiableRequire\": \"Deny\"}"}}
 ---
 {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"annotations": {"affinity.cozystack.io/is-default-class": "true"}, "creationTimestamp": "2027-01-04T19:40:59Z", "generation": 1, "name": "general", "uid": "da15c075-0cc9-4c41-9623-757b4beb81f7"}, "spec": {"enforcementAction": "Deny", "nodeSelector": {"pool": "general"}}}
 ---

@@ -1,6 +1,4 @@
 ---
-{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "affinity-webhook-settings", "namespace": "kube-public"}, "data": {"settings.json": "{\"namespace\": \"affinity-system\", \"name\": \"affinity-webhook\", \"tenantSource\": \"tenants\", \"platform\": {\"mode\": \"deny\", \"inject\": true, \"allMode\": \"warn\"}, \"reservedNodes\": {\"mode\": \"deny\"}, \"excludedNamespaces\": [\"affinity-system\", \"kube-system\"], \"unsatisfiableRequire\": \"Deny\"}"}}
----
 {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "scaling"}}
 ---
 {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}

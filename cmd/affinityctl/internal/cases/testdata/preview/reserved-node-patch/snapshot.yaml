@@ -6,7 +6,7 @@
   spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: shop,
-  labels: {affinity.cozystack.io/enforce: deny}}}
+  labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "false"}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}, spec: {taints: []},
   status: {allocatable: {cpu: "4", memory: 4Gi, pods: "10"}, conditions: [{type: Ready, status: "True"}]}}

@@ -1,5 +1,5 @@
 ---
-{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {}, annotations: {affinity.cozystack.io/allowed-classes: dc1}}}
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}, annotations: {affinity.cozystack.io/allowed-classes: dc1}}}
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
 ---
@@ -20,9 +20,5 @@
   spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [dc2]}]}]}}}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: db-0, namespace: shop, uid: db-0, labels: {app: db}, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: db, controller: true}]}, spec: {nodeName: n3, containers: [{name: c, image: i, resources: {requests: {cpu: 2}}}], nodeSelector: {zone: dc1}, volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-0}}]}, status: {phase: Running}}
----
-{apiVersion: v1, kind: ConfigMap, metadata: {name: affinity-webhook-settings, namespace: kube-public}, data: {settings.json:
-  '{"namespace": "affinity-system", "name": "affinity-webhook", "tenantSource": "tenants", "unsatisfiableRequire": "Deny", "waitForServer": true,
-  "platform": {"mode": "deny", "inject": true, "allMode": "warn"}, "reservedNodes": {"mode": "deny"}}'}}
 ---
 {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, namespace: shop, uid: db, annotations: {affinity.cozystack.io/class: dc1}}, spec: {replicas: 1, selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: c, image: i, resources: {requests: {cpu: 2}}}], nodeSelector: {zone: dc2}, volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-0}}]}}}, status: {replicas: 1}}

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Namespace
-metadata: {name: infra}
+metadata: {name: infra, labels: {affinity.cozystack.io/enforce: warn}}
 ---
 apiVersion: v1
 kind: Node

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: vision
-  labels: {affinity.cozystack.io/enforce: deny}
+  labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "false"}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass

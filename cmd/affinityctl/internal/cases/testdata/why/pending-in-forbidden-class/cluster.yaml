@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Namespace
-metadata: {name: ml}
+metadata: {name: ml, labels: {affinity.cozystack.io/enforce: warn}}
 ---
 apiVersion: v1
 kind: Namespace
