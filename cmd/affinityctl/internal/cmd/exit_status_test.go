@@ -17,7 +17,6 @@ var failingLine = regexp.MustCompile(`(?i)fails|is blocked|uncertain|could not|c
 // Each command that predicts an action gets input that passes, input that fails, and input that it cannot decide.
 func TestPredictions_FirstLineGivesExitStatus(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	file := func(documents ...string) string {
 		return clitest.WriteFile(t, "---\n"+strings.Join(documents, "\n---\n"))
 	}
@@ -60,10 +59,10 @@ func TestPredictions_FirstLineGivesExitStatus(t *testing.T) {
 		{"check" + classes + file(named(inDC2)), "would be denied", 1},
 		{"check" + classes + file(named(inDC1), release), "1 object could not be checked", 1},
 
-		{adopt("", team{"other", clitest.Injecting, "new", "old", 1, 4}), "is ready for", 0},
-		{adopt("", team{"other", clitest.Injecting, "new", "old", 1, 6}), "is not ready", 1},
+		{adopt("", team{"other", clitest.Injecting, "new", "old", 1, 4}), "is in mode standard, with injection, and ready for mode deny.", 0},
+		{adopt("", team{"other", clitest.Injecting, "new", "old", 1, 6}), "and not ready", 1},
 		{adopt("", team{"other", clitest.Injecting, "old", "new", 1, 6}), "1 workload may lack room", 1},
-		{adopt("--force", team{"other", clitest.Injecting, "old", "new", 1, 6}), "is ready for", 0},
+		{adopt("--force", team{"other", clitest.Injecting, "old", "new", 1, 6}), "and ready for", 0},
 
 		{"depends pod/db-0" + dependents, "Every dependent Pod", 0},
 		{"depends deployment/cache" + dependents, "1 dependent Pod could not be scheduled again", 1},

@@ -114,8 +114,8 @@ func (r *Report) answer(entries []entry) string {
 	}
 	switch {
 	case r.advances():
-		nextMode := cmp.Or(r.Next, r.Mode) // Next can be empty if the step only turns on injection
-		clauses = append(clauses, "ready for "+describeMode(nextMode, r.InjectNext))
+		onlySetsInjectLabel := r.Next == ""
+		clauses = append(clauses, "ready for "+describeMode(cmp.Or(r.Next, r.Mode), onlySetsInjectLabel || r.startsInjection()))
 	case !r.failed(): // the adoption is finished
 	case !r.isGoverned() && len(r.Audit.Classes) == 1:
 		clauses = append(clauses, "not ready for class "+r.Audit.Classes[0])
