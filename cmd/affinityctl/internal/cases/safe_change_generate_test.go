@@ -11,7 +11,7 @@ import (
 
 const defaultSettings = `{apiVersion: v1, kind: ConfigMap, metadata: {name: affinity-webhook-settings, namespace: kube-public}, data: {settings.json:
   '{"namespace": "affinity-system", "name": "affinity-webhook", "tenantSource": "tenants", "unsatisfiableRequire": "Deny", "waitForServer": true,
-  "platform": {"mode": "deny", "inject": true, "allMode": "warn"}, "reservedNodes": {"mode": "deny"}}'}}`
+  "platform": {"mode": "deny", "inject": true, "allMode": "standard"}, "reservedNodes": {"mode": "deny"}}'}}`
 
 // generateChange adds a pool that may be reserved, and a namespace without workloads, to a generated snapshot. The
 // change deletes one object, or writes one or two.

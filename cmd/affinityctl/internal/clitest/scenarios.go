@@ -20,6 +20,9 @@ import (
 const (
 	Denying   = "affinity.cozystack.io/enforce: deny"
 	Injecting = Denying + ", affinity.cozystack.io/inject: 'true'"
+
+	// DenyingWithoutInjection opts out of the injection that the default installation turns on.
+	DenyingWithoutInjection = Denying + ", affinity.cozystack.io/inject: 'false'"
 )
 
 // TwoZones returns the nodes n1 and n2, the classes dc1 and dc2 that select them, the namespace shop

@@ -63,7 +63,7 @@ func TestAdopt_UndoFindsDaemonSetsThatLosePods(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			args := []string{"adopt", "shop", "--undo", "--platform-all=warn", "--platform-inject", "--kubeconfig", serveForUndo(t, test.cluster(""))}
+			args := []string{"adopt", "shop", "--undo", "--platform-all=standard", "--platform-inject", "--kubeconfig", serveForUndo(t, test.cluster(""))}
 			if test.want == "" {
 				clitest.ExpectJSON(t, "", 0, ".losesPods == null", args...)
 				return

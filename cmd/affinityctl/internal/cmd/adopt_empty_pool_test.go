@@ -49,7 +49,7 @@ func TestAdopt_UndoWithPoolThatScalesFromZero(t *testing.T) {
 			}
 			kubeconfig := serveForUndo(t, clitest.TwoZones("", namespace, objects...))
 
-			code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--platform-all=warn", "--platform-inject", "--kubeconfig", kubeconfig, cmp.Or(test.flag, "--force=false"))
+			code, out, errs := clitest.Invoke(t, "", "adopt", "shop", "--undo", "--platform-all=standard", "--platform-inject", "--kubeconfig", kubeconfig, cmp.Or(test.flag, "--force=false"))
 			asksForToleration := strings.Contains(out, `fix: add {key: "batch", operator: Exists} to the tolerations`)
 			if code > 1 || (code == 1) != test.fails || asksForToleration != test.fails {
 				t.Errorf("exit status %d, want a failure and its fix: %t\n%s%s", code, test.fails, out, errs)
@@ -64,7 +64,7 @@ func TestAdopt_UndoWithDaemonSetOfEmptyPool(t *testing.T) {
 	scalesFromZero := strings.Replace(withoutNode, "name: edge}, spec: {", "name: edge}, spec: {scalesFromZero: true, ", 1)
 
 	for _, cluster := range []string{withoutNode, scalesFromZero} {
-		args := []string{"adopt", "shop", "--undo", "--platform-all=warn", "--platform-inject", "--kubeconfig", serveForUndo(t, cluster)}
+		args := []string{"adopt", "shop", "--undo", "--platform-all=standard", "--platform-inject", "--kubeconfig", serveForUndo(t, cluster)}
 		clitest.ExpectJSON(t, "", 1, `.losesPods[0].fixes[0].text | contains("{key: \"edge\", operator: Exists}") and contains("--allow-empty-class")`, args...)
 		clitest.ExpectJSON(t, "", 0, ".losesPods == null", append(args, "--allow-empty-class")...)
 	}

@@ -130,7 +130,7 @@ func TestAdopt_RunningReleases(t *testing.T) {
 // The stand-in API server rejects writes, so --apply would fail if it took a step.
 func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	database := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", clitest.MountsData, "n2")
 	for _, tt := range []struct{ name, labels, forbidden string }{
 		{"not governed", "", ""},
@@ -150,7 +150,7 @@ func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
 
 func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	for _, labels := range []string{"", "affinity.cozystack.io/enforce: warn", clitest.Denying, clitest.Injecting} {
 		world := clitest.TwoZones(labels, "affinity.cozystack.io/default-class: dc3", clitest.Class("dc3", "nodeSelector: {zone: dc3}"), clitest.StatefulSet("", "", "", "n2"))
 		cluster := apiserver.New(t, world)
@@ -178,7 +178,7 @@ func TestAdopt_StopsBeforeEmptyClass(t *testing.T) {
 
 func TestAdopt_LocalVolumeWithUnreadNodes(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	local := strings.Replace(clitest.VolumeIn("n2"), "key: zone", "key: kubernetes.io/hostname", 1)
 	cluster := clitest.ServeWithStorage(t, clitest.TwoZones("", "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", "", clitest.MountsData, "n2"), local))
 	cluster.Forbid("nodes")
@@ -281,7 +281,7 @@ func TestAdopt_SetsInjectLabelWhileChartInjects(t *testing.T) {
 	} {
 		kubeconfig := apiserver.New(t, clitest.TwoZones(tt.labels, defaultDC1, tt.workload)).Kubeconfig(t, "")
 		var report adopt.Report
-		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--platform-all=warn", "--platform-inject", "--kubeconfig", kubeconfig)
+		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--kubeconfig", kubeconfig)
 		if code != tt.code || !report.Injecting || report.InjectNext != tt.setsLabel {
 			t.Errorf("%s: exit code %d: %+v", tt.name, code, report)
 		}

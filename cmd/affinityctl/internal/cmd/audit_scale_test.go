@@ -62,7 +62,7 @@ func addObject(t testing.TB, cluster *apiserver.Server, apiVersion, kind string,
 
 func TestAudit_ListsInPages(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := serveLargeCluster(t, 1200)
 	const want = `.summary | [.pods, .allowed, .denied, .warned, .notGoverned, .unknown, .outside] == [1200, 960, 240, 0, 0, 0, 600]`
 	if errs := clitest.ExpectJSON(t, "", 1, want, "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, "")); errs != "" {
@@ -84,7 +84,7 @@ func TestAudit_ListsInPages(t *testing.T) {
 
 func TestAudit_GetsEachUnlistableOwnerOnce(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := serveLargeCluster(t, 100)
 	cluster.ForbidLists("replicasets", "deployments", "helmreleases")
 	const want = `.summary | [.pods, .allowed, .denied] == [100, 80, 20]`

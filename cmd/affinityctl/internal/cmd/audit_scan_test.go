@@ -141,9 +141,8 @@ func TestScan_LostToleration(t *testing.T) {
 
 func TestScan_OutdatedOnlyIfRevisionIsOlder(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	for revision, want := range map[string]int{"old": 0, "new": 1} {
-		world := clitest.TwoZones(clitest.Denying, defaultDC1,
+		world := clitest.TwoZones(clitest.DenyingWithoutInjection, defaultDC1,
 			clitest.Object("apps/v1", "StatefulSet", "db", "", "spec: {replicas: 1, template: {spec: {"+inDC1+"}}}, status: {replicas: 1, updateRevision: new}"),
 			clitest.Object("v1", "Pod", "db-0", "labels: {controller-revision-hash: "+revision+"}, "+clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: n1}"))
 		var report scan.Report

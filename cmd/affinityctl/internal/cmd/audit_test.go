@@ -11,7 +11,7 @@ import (
 
 func TestAudit_Golden(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -38,7 +38,7 @@ func TestAudit_Golden(t *testing.T) {
 // could not be recreated.
 func TestAudit_MissingPods(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", clitest.Serve(t, "testdata/world/adopted.yaml").Kubeconfig(t, "late"))
 	if code != 1 || errs != "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
@@ -187,7 +187,7 @@ func TestPolicyReport_UnreadNodes(t *testing.T) {
 // namespace.
 func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+clitest.ImportersExemption+`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {targetNamespace: far},
   metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}}
 ---
@@ -201,7 +201,7 @@ func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 
 func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	for _, tt := range []struct {
 		name, exemption          string
 		allowed, denied, unknown int
@@ -223,7 +223,7 @@ func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 
 func TestAudit_StandaloneWorkloadsWithMissingPods(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	// The StatefulSet shrinking has more Pods than it wants, which is not a finding.
 	const want = `any(.releases[].workloads[]?; .name == "alone" and .missing == 1)

@@ -35,7 +35,7 @@ func TestClasses_Golden(t *testing.T) {
 
 func TestClasses_NamespaceView(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	code, out, errs := clitest.Invoke(t, "", "classes", "-n", "tenant-acme", "--kubeconfig", kubeconfig)

@@ -76,7 +76,6 @@ func invokeJSON[Report any](t *testing.T, snapshot string, args ...string) (*Rep
 // Both commands must predict the same replacement.
 func TestReplacement_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const (
 		old        = "labels: {controller-revision-hash: old}"
 		rolling    = "currentRevision: old, updateRevision: new"
@@ -126,7 +125,7 @@ func TestReplacement_SameInDrainAndMaintain(t *testing.T) {
 		{"injected class changed", movedToB + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""), disruption.VerdictPlaced, "n3", "", "1"},
 		{"new class has no room", movedToB + running("ReplicaSet", injected, inA+cpu("2")) + controller("ReplicaSet", cpu("2"), "", ""), disruption.VerdictNowhere, "", "", "2"},
 		{"template contradicts the class", movedToB + running("ReplicaSet", "", inA+cpu("1")) + controller("ReplicaSet", inA+cpu("1"), "", ""), disruption.VerdictNowhere, "", disruption.ReasonDenied, "1"},
-		{"injection was turned off", namespace("shop", denying, "affinity.cozystack.io/default-class: dc1") + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""),
+		{"injection was turned off", namespace("shop", clitest.DenyingWithoutInjection, "affinity.cozystack.io/default-class: dc1") + running("ReplicaSet", injected, inA+cpu("1")) + controller("ReplicaSet", cpu("1"), "", ""),
 			disruption.VerdictNowhere, "", disruption.ReasonDenied, "1"},
 		{"class prefers a zone", namespace("shop", injecting, "affinity.cozystack.io/default-class: any") + running("ReplicaSet", "", cpu("500m")) + controller("ReplicaSet", cpu("500m"), "", "") +
 			`{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: any}, spec: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: Exists}]}],
@@ -176,8 +175,7 @@ func TestReplacement_OwnerFromCluster(t *testing.T) {
 
 func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
-	const gpu = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {zone: a}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}` + "\n---\n"
+	const gpu = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu}, spec: {nodeSelector: {zone: a}, exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [shop]}}}` + "\n---\n"
 	pod := "nodeSelector: {zone: a}, tolerations: [{key: gpu, operator: Exists}], " + cpu("1")
 	plain := threeNodes + namespace("shop", "", "") + running("ReplicaSet", "", pod) + controller("ReplicaSet", pod, "", "")
 	exclusive := gpu + strings.ReplaceAll(plain, "labels: {zone: a}},", "labels: {zone: a}}, spec: {taints: [{key: gpu, effect: NoSchedule}]},")
@@ -187,7 +185,7 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 	}{
 		{"default class matches", plain + namespace("ops", injecting, "affinity.cozystack.io/default-class: dc1"), "", false},
 		{"default class is elsewhere", plain + namespace("ops", injecting, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
-		{"the same without injection", plain + namespace("ops", denying, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
+		{"the same without injection", plain + namespace("ops", clitest.DenyingWithoutInjection, "affinity.cozystack.io/default-class: dc2"), "dc1", false},
 		{"the allowed classes exclude the nodes", plain + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: dc2"), "", true},
 		{"exclusive class, granted", exclusive + namespace("ops", injecting, "affinity.cozystack.io/allowed-classes: gpu"), "", false},
 		{"exclusive class, not granted", exclusive + namespace("ops", injecting, ""), "", true},
@@ -195,6 +193,9 @@ func TestPlaceholder_InGovernedNamespace(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
+			if strings.HasSuffix(tt.name, "not governed") {
+				clitest.AssumeLabelledOnly(t)
+			}
 			args := []string{"n1", "--snapshot", "-", "-n", "ops", "--image", "pause"}
 			report, _ := invokeJSON[drain.Report](t, tt.snapshot, append([]string{"drain"}, args...)...)
 			plan, _ := invokeJSON[maintain.Report](t, tt.snapshot, append([]string{"maintain"}, args...)...)

@@ -41,10 +41,10 @@ func deployment(replicas int) string {
 
 func TestUnreplaced_SameInDrainAndMaintain(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const (
 		fails, ends = "fails", "ends"
 		disrupted   = "onPodConditions: [{type: DisruptionTarget}]"
+		machine     = "{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: app, namespace: shop, uid: o}}\n---\n"
 	)
 	job := func(metadata, spec, status string) string {
 		return running("Job", metadata, cpu("1")) + controller("Job", cpu("1"), spec, status)
@@ -77,7 +77,7 @@ func TestUnreplaced_SameInDrainAndMaintain(t *testing.T) {
 		{"Argo step with a retry strategy", operated("argoproj.io/v1alpha1", "Workflow", `annotations: {workflows.argoproj.io/node-name: "app.build(0)"}`, ""), disruption.VerdictMayBePlaced},
 		{"Tekton task", operated("tekton.dev/v1", "TaskRun", "", ""), fails},
 		{"another operator's task", operated("example.com/v1", "Backup", "", "restartPolicy: Never, "), disruption.VerdictMayBePlaced},
-		{"virtual machine", operated("kubevirt.io/v1", "VirtualMachineInstance", "", "restartPolicy: Never, "), disruption.VerdictPlaced},
+		{"virtual machine", operated("kubevirt.io/v1", "VirtualMachineInstance", "", "restartPolicy: Never, ") + machine, disruption.VerdictPlaced},
 
 		{"operator's per-node Pod", operated("example.com/v1", "Agent", "", pinnedToN1), ends},
 		{"per-node Pod with only a nodeName", operated("longhorn.io/v1beta2", "InstanceManager", "", ""), ends},

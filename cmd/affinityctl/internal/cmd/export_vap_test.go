@@ -37,7 +37,7 @@ func TestExportVAP_Namespaces(t *testing.T) {
 
 func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"reserved"},
 		"spec":{"nodeSelector":{"pool":"r"},"exclusive":{"taints":[{"key":"reserved","effect":"NoSchedule"}]}}}`))
@@ -57,9 +57,9 @@ func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
 func TestExportVAP_UsesPublishedDeliveries(t *testing.T) {
 	t.Parallel()
 	for form, want := range map[delivery.Form]string{delivery.Scheduling: "  shop: zone=dc1\n", delivery.Pod: "Not bound: shop"} {
-		published := clitest.LabelledOnlySettings()
+		published := clitest.DefaultInstallationSettings()
 		published.Delivery.Deliveries = []delivery.ForChart{{Chart: "app", Delivery: delivery.Delivery{Form: form}}}
-		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.Denying, "", clitest.Release("dc1", "", clitest.Ready)))
+		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(clitest.DenyingWithoutInjection, "", clitest.Release("dc1", "", clitest.Ready)))
 		cluster.Add(t, []byte(clitest.SettingsConfigMap(t, published)))
 		if code, out, errs := clitest.Invoke(t, "", "export", "vap", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 0 || !strings.Contains(out, want) {
 			t.Errorf("delivery %s: exit code %d, stderr %q; want %q in\n%s", form, code, errs, want, out)

@@ -30,7 +30,6 @@ func outcome(c *compare.Change) string {
 
 func TestImpact_Predictions(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	var (
 		free      = clitest.StatefulSet("", "", "", "n2")
 		injected  = clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", "", "n1"))
@@ -40,7 +39,9 @@ func TestImpact_Predictions(t *testing.T) {
 		exclusive = clitest.Class("dc2", inDC2+", exclusive: {taints: [{key: gpu, effect: NoSchedule}]}")
 		tolerant  = "tolerations: [{operator: Exists}]"
 	)
-	deny := func(objects ...string) string { return clitest.TwoZones(clitest.Denying, "", objects...) }
+	deny := func(objects ...string) string {
+		return clitest.TwoZones(clitest.DenyingWithoutInjection, "", objects...)
+	}
 	release := func(class string) string {
 		return "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: app, namespace: shop, annotations: {affinity.cozystack.io/class: " + class + "}}}"
 	}
@@ -54,8 +55,8 @@ func TestImpact_Predictions(t *testing.T) {
 	}{
 		{"a default class", deny(free), shop("annotations: {" + defaultDC1 + "}"), "db-0", "Denied ContractBroken dc1 outside", 1, 0},
 		{"an allow-list", deny(free), shop("annotations: {affinity.cozystack.io/allowed-classes: dc1}"), "db", "Denied FenceBroken", 1, 0},
-		{"turning injection on", clitest.TwoZones(clitest.Denying, defaultDC1, free), shop("labels: {affinity.cozystack.io/inject: 'true'}"), "db", "Allowed ContractKept dc1 injected", 0, 0},
-		{"turning injection off", injected, shop("labels: {affinity.cozystack.io/inject: null}"), "db-0", "Denied ContractBroken dc1", 1, 0},
+		{"turning injection on", clitest.TwoZones(clitest.DenyingWithoutInjection, defaultDC1, free), shop("labels: {affinity.cozystack.io/inject: 'true'}"), "db", "Allowed ContractKept dc1 injected", 0, 0},
+		{"turning injection off", injected, shop("labels: {affinity.cozystack.io/inject: 'false'}"), "db-0", "Denied ContractBroken dc1", 1, 0},
 		{"another default under injection", injected, shop("annotations: {affinity.cozystack.io/default-class: dc2}"), "db-0", "Allowed ContractKept dc2 injected outside", 0, 0},
 		{"a release leaves its volume behind", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1 pending", 1, 0},
 		{"a release can reach its volume", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc1, dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1", 0, 0},

@@ -294,7 +294,7 @@ func TestStoredAutoscaler_InCluster(t *testing.T) {
 }
 
 func TestImpact_OperatorResources(t *testing.T) {
-	published := clitest.SettingsConfigMap(t, clitest.LabelledOnlySettings()) // without the policy that rejects unlisted kinds
+	published := clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings()) // without the policy that rejects unlisted kinds
 	const namesDC2 = "annotations: {affinity.cozystack.io/class: dc2}"
 	unlisted := func(metadata, spec string) string {
 		return clitest.Object("db.example.com/v1", "Database", "main", metadata, "spec: {"+spec+"}")

@@ -57,14 +57,13 @@ func appliedDB(metadata, podSpec string) string {
 }
 
 func TestImpact_OmittedFields(t *testing.T) {
-	clitest.AssumeLabelledOnly(t)
 	const selector, account = "'f:nodeSelector': {}", "'f:serviceAccountName': {}"
 	manager := func(name, operation, fields string) string {
 		return fmt.Sprintf("{manager: %s, operation: %s, apiVersion: apps/v1, fieldsType: FieldsV1, fieldsV1: {'f:spec': {'f:template': {'f:spec': {%s}}}}}", name, operation, fields)
 	}
 	stored := func(managers ...string) string {
 		metadata := "managedFields: [" + strings.Join(managers, ", ") + "]"
-		return clitest.TwoZones(clitest.Denying, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"), serviceAccount("b"))
+		return clitest.TwoZones(clitest.DenyingWithoutInjection, defaultDC1, clitest.StatefulSet(metadata, inDC1+", serviceAccountName: a", inDC1, "n1"), serviceAccount("b"))
 	}
 	omits := appliedDB("", "serviceAccountName: b")
 	mutated := clitest.TwoZones(clitest.Injecting, defaultDC1, clitest.StatefulSet("", "", inDC1, "n1"))

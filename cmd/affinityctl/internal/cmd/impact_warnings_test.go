@@ -11,7 +11,6 @@ import (
 
 func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const cluster = `AffinityClass/a: {spec: {nodeSelector: {pool: a}}}, AffinityClass/b: {spec: {nodeSelector: {pool: a}}},
   Node/a-1: {metadata: {labels: {pool: a, kubernetes.io/arch: amd64}}},
   Namespace/shop: {metadata: {labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: 'true'}}}`
@@ -28,9 +27,12 @@ func TestImpact_WarnsAboutNewFindingsOfChecks(t *testing.T) {
 		"DefaultIgnored":         {"", marks("a", "yes")},
 		"SeveralDefaults":        {marks("a", "true"), marks("b", "true")},
 		"OtherPlatformUntainted": {"Node/arm-1: {metadata: {labels: {kubernetes.io/arch: arm64}}}", marks("a", "true")},
-		"DefaultNotInjected":     {"Namespace/lab: {metadata: {labels: {affinity.cozystack.io/enforce: warn}}}", marks("a", "true")},
+		"DefaultNotInjected":     {"Namespace/lab: {metadata: {labels: {affinity.cozystack.io/inject: 'false'}}}", marks("a", "true")},
 	} {
 		t.Run(reason, func(t *testing.T) {
+			if reason == "NotEnforced" { // it needs a namespace that is not governed
+				clitest.AssumeLabelledOnly(t)
+			}
 			before, change := withPatch(parsePatch(t, cluster), parsePatch(t, tt.before)), parsePatch(t, tt.change)
 
 			// "stuck" selects the other warnings.

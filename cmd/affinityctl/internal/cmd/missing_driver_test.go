@@ -41,7 +41,7 @@ func findMissingDriverInCluster(t *testing.T, snapshot string) {
 	}
 
 	for _, command := range []string{"why statefulset/orders", "why pod/orders-0", "status -n shop", "status", "audit"} {
-		args := append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"), "--cache-dir", t.TempDir(), "--platform-all=warn", "--platform-inject")
+		args := append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"), "--cache-dir", t.TempDir())
 		_, out, errs := clitest.Invoke(t, "", args...)
 		if !strings.Contains(out, "node db-1 lacks the CSI driver block.example.com") {
 			t.Errorf("%s does not name the node and the driver:\n%s%s", command, out, errs)
@@ -88,7 +88,7 @@ func TestMissingDriver_Variants(t *testing.T) {
 			objects.Must(t, err)
 			snapshot := strings.NewReplacer(tt.replacements...).Replace(string(text)) + tt.more
 
-			code, out, errs := clitest.Invoke(t, snapshot, "status", "--snapshot", "-", "--platform-all=warn", "--platform-inject")
+			code, out, errs := clitest.Invoke(t, snapshot, "status", "--snapshot", "-")
 			if code != 1 || !strings.Contains(out, tt.want) {
 				t.Errorf("exit status %d, want 1 and %q:\n%s%s", code, tt.want, out, errs)
 			}

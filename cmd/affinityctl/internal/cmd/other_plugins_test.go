@@ -23,7 +23,6 @@ func currentStatefulSet(template, pod, node string) string {
 
 func TestOtherPlugins_EveryViewNamesConstraint(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const (
 		selector   = "nodeSelector: {zone: dc1}"
 		affinity   = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [dc1]}]}]}}}"
@@ -31,13 +30,13 @@ func TestOtherPlugins_EveryViewNamesConstraint(t *testing.T) {
 		toleration = ", tolerations: [{key: team, operator: Exists}]"
 	)
 	for _, tt := range []struct{ name, labels, template, pod, node, want string }{
-		{"a needed selector", clitest.Denying, "", selector, "n1", "need nodeSelector zone=dc1"},
-		{"a needed affinity", clitest.Denying, "", affinity, "n1", "need a required node affinity"},
-		{"a needed toleration", clitest.Denying, selector, selector + toleration, "n3", "need a toleration of team"},
+		{"a needed selector", clitest.DenyingWithoutInjection, "", selector, "n1", "need nodeSelector zone=dc1"},
+		{"a needed affinity", clitest.DenyingWithoutInjection, "", affinity, "n1", "need a required node affinity"},
+		{"a needed toleration", clitest.DenyingWithoutInjection, selector, selector + toleration, "n3", "need a toleration of team"},
 		{"a conflicting selector", clitest.Injecting, "", "nodeSelector: {zone: dc2}", "n2", "template lacks nodeSelector zone=dc2"},
 		{"a selector that leaves no node", clitest.Injecting, "", "nodeSelector: {disk: ssd}", "n2", "includes nodeSelector disk=ssd"},
 		{"injection replaces the selector", clitest.Injecting, "", selector, "n1", ""},
-		{"the template has the selector", clitest.Denying, selector, selector, "n1", ""},
+		{"the template has the selector", clitest.DenyingWithoutInjection, selector, selector, "n1", ""},
 	} {
 		kubeconfig := apiserver.New(t, clitest.TwoZones(tt.labels, defaultsToDC1, tainted, currentStatefulSet(tt.template, tt.pod, tt.node))).Kubeconfig(t, "shop")
 		for _, command := range []string{"status -o json", "audit", "workloads", "adopt shop", "why statefulset/db", "why pod/db-0"} {
@@ -75,8 +74,7 @@ func TestOtherPlugins_AnnotationIsUnknown(t *testing.T) {
 
 func TestOtherPlugins_ImpactOfClearingAnnotation(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
-	for labels, want := range map[string]int{clitest.Denying: 1, clitest.Injecting: 0} {
+	for labels, want := range map[string]int{clitest.DenyingWithoutInjection: 1, clitest.Injecting: 0} {
 		world := clitest.TwoZones(labels, defaultsToDC1+", openshift.io/node-selector: zone=dc1", currentStatefulSet("", "nodeSelector: {zone: dc1}", "n1"))
 		change, _, _ := strings.Cut(strings.Replace(world, "zone=dc1", "''", 1), "\n---\n")
 		code, out, errs := clitest.Invoke(t, change, "impact", "-f", "-", "--kubeconfig", apiserver.New(t, world).Kubeconfig(t, "shop"))

@@ -204,7 +204,6 @@ func TestPreview_Kinds(t *testing.T) {
 
 func TestPreview_IncompleteSnapshot(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const (
 		node      = "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
 		selecting = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}, namespaceSelector: {matchLabels: {team: a}}}]}}"
@@ -219,7 +218,7 @@ func TestPreview_IncompleteSnapshot(t *testing.T) {
 		notes               []string
 		code                int
 	}{
-		{"complete snapshot", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
+		{"complete snapshot", node + running + bank + quota + clitest.Class("dc1", inDC1), plain + "spec: {" + selecting + "}", nil, 0},
 		{"unneeded kinds are missing", node + running + quota, plain, nil, 0},
 		{"Pods", node + quota, plain, []string{"no Pods: every node is assumed to be empty"}, 0},
 		{"quotas", node + running, plain, []string{"no ResourceQuotas: quotas are not checked"}, 0},

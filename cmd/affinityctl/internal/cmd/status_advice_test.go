@@ -42,7 +42,6 @@ func describeFix(reason any, advice advise.Advice) string {
 
 func TestStatus_ChoosesFix(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	database, secondPod := clitest.StatefulSet("", "", "", "n2"), clitest.Object("v1", "Pod", "db-1", clitest.OwnedBy("apps/v1", "StatefulSet", "db"), "spec: {nodeName: n2}")
 	inject := func(objects ...string) string { return clitest.TwoZones(clitest.Injecting, defaultDC1, objects...) }
 	tainted := func(key string, objects ...string) string {
@@ -53,13 +52,13 @@ func TestStatus_ChoosesFix(t *testing.T) {
 	}
 	besideTeam := func(objects ...string) string {
 		team := clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")
-		return clitest.TwoZones(clitest.Denying, "", append(objects, team)...)
+		return clitest.TwoZones(clitest.DenyingWithoutInjection, "", append(objects, team)...)
 	}
 	otherPod := clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n2}")
 	lacksToleration := func(name, annotations string) string {
 		podInClass := clitest.Object("v1", "Pod", "other", "", "spec: {nodeName: n1, nodeSelector: {zone: dc1}, tolerations: [{key: arm, operator: Exists}]}")
 		world := tainted("arm", podInClass, web(name, annotations, "nodeSelector: {zone: dc1}"))
-		return strings.Replace(world, clitest.Injecting, clitest.Denying, 1) // with injection, the fix would edit the class
+		return strings.Replace(world, clitest.Injecting, clitest.DenyingWithoutInjection, 1) // with injection, the fix would edit the class
 	}
 	const onSSD, toleratesTeam = "nodeSelector: {disk: ssd}", "tolerations: [{key: team, operator: Exists}]"
 	ssdNode := "{apiVersion: v1, kind: Node, metadata: {name: n3, labels: {disk: ssd}}}"

@@ -54,7 +54,7 @@ func annotatedNamespace(name, labels, annotations string) string {
 
 func TestTenants_ParentsComeFirst(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	objects := []string{annotatedNamespace("apps", clitest.Injecting, ""), annotatedNamespace("tenant-root", clitest.Injecting, "")}
 	for name, parent := range map[string]string{"a": "tenant-root", "b": "tenant-a", "c": "tenant-a-b", "a1": "tenant-root", "z": "tenant-gone"} {
 		objects = append(objects, "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: "+name+", namespace: "+parent+"}}")

@@ -38,7 +38,7 @@ func TestVersion_InstalledFromCheckout(t *testing.T) {
 	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",
 "labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.1.0"}},
 "spec":{"template":{"spec":{"containers":[{"image":"registry.example/affinity-webhook:dev-0123456789ab@sha256:00"}]}}}}`
-	published := clitest.LabelledOnlySettings()
+	published := clitest.DefaultInstallationSettings()
 	published.Version = "v0.0.0-20260102030405-0123456789ab"
 	cluster := apiserver.New(t, deployment)
 	kubeconfig := cluster.Kubeconfig(t, "shop")

@@ -27,7 +27,7 @@ func TestWhy_StartsWithOutage(t *testing.T) {
 		"the server answers":           {scenario{replace: noReplica}, ""},
 		"nothing shows it":             {scenario{dryRun: inconclusive}, ""},
 		"another webhook is down":      {scenario{dryRun: `failed calling webhook "other.example.com": refused`}, ""},
-		"the namespace is not covered": {scenario{dryRun: failedCall, replace: ungoverned}, ""},
+		"the namespace is not covered": {scenario{dryRun: failedCall, replace: ungoverned, settings: governLabelledOnly}, ""},
 	} {
 		code, out, errs := clitest.Invoke(t, "", "why", "pod/solo", "--kubeconfig", tt.serve(t))
 		isOutage := tt.cause != ""

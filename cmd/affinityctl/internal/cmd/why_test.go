@@ -22,7 +22,7 @@ func hasVerdict(verdict review.Kind, reason review.Reason) string {
 
 func TestWhy_Golden(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -41,6 +41,9 @@ func TestWhy_Golden(t *testing.T) {
 		{"objects in a file", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			if strings.HasSuffix(tt.name, "not governed") {
+				clitest.AssumeLabelledOnly(t)
+			}
 			code, out, errs := clitest.Invoke(t, "", append([]string{"why", "--kubeconfig", cluster}, tt.args...)...)
 			if code != tt.code || errs != "" {
 				t.Errorf("exit code %d, stderr %q", code, errs)
@@ -53,7 +56,7 @@ func TestWhy_Golden(t *testing.T) {
 // An object without a Pod template is explained through the workloads that belong to it.
 func TestWhy_Descendants(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	for _, object := range []string{
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"db","namespace":"late","uid":"cluster-db","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"instances":2}}`,
@@ -144,7 +147,7 @@ func TestWhy_InvalidInput(t *testing.T) {
 
 func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"bare","namespace":"shop","labels":{"helm.toolkit.fluxcd.io/name":"web"}}}`))
@@ -167,7 +170,7 @@ func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 
 func TestWhy_UnreadableExemptions(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Forbid("affinityexemptions")
 	kubeconfig := cluster.Kubeconfig(t, "shop")

@@ -37,14 +37,13 @@ func TestReleases_UnknownVerdict(t *testing.T) {
 
 func TestReleases_AdmittedViolations(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	audited := strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1)
 	clitest.ExpectJSON(t, audited, 0, `[.releases[].spared] == [2]`, "releases", "--snapshot", "-")
 }
 
 func TestReleases_PlainWorkloads(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const (
 		helmLabels = "labels: {app.kubernetes.io/managed-by: Helm, app.kubernetes.io/instance: chart}"
 		deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s, namespace: shop, %s}, spec: {replicas: %d, template: {spec: {containers: [{name: c}]}}}}\n---\n"
@@ -54,7 +53,7 @@ func TestReleases_PlainWorkloads(t *testing.T) {
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}}
 ---
-{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: 'false'}}}
 ---
 ` + fmt.Sprintf(deployment, "argo", helmLabels+", annotations: {argocd.argoproj.io/tracking-id: 'app:apps/Deployment:shop/argo'}", 0) +
 		fmt.Sprintf(deployment, "denied", "annotations: {affinity.cozystack.io/class: dc1, meta.helm.sh/release-name: store}", 2) +

@@ -113,7 +113,6 @@ var (
 
 func TestConventions_Output(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	const columns = 80
 	for name, tt := range commandLines {
 		t.Run(name, func(t *testing.T) {
@@ -133,7 +132,8 @@ func TestConventions_Output(t *testing.T) {
 				t.Fatalf("exit code %d: %s", code, errs)
 			}
 			for text := range strings.Lines(clitest.WithoutColor(screen)) {
-				copied := strings.Contains(text, "kubectl ") || strings.Contains(text, "affinityctl ") // commands are not wrapped
+				// Commands and patches are not wrapped, so that they can be copied.
+				copied := strings.Contains(text, "kubectl ") || strings.Contains(text, "affinityctl ") || strings.Contains(text, " patch: {")
 				if len([]rune(text)) > columns+1 && len(strings.Fields(text)) > 1 && !copied && !tableRow.MatchString(text) {
 					t.Errorf("the line is too long for the terminal: %s", text)
 				}

@@ -27,7 +27,7 @@ const acmeNamespaceAffinity = `{"apiVersion":"cozystack.io/v1alpha1","kind":"Nam
 
 func TestNamespaceAffinity_ServesNamespaceUsers(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	for _, tt := range []struct {
 		command                string
 		unpublished, published int // exit statuses without and with the NamespaceAffinity
@@ -102,7 +102,7 @@ func TestNamespaceAffinity_KeepsAllowedNodes(t *testing.T) {
 // would weaken the mode.
 func TestServerRules_StricterServerIsReported(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
 	ofAll := []string{"audit -A", "audit -A --placed", "releases", "export vap -A", "impact -f " + clitest.WriteFile(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {

@@ -11,7 +11,7 @@ import (
 
 func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
 	for command, want := range map[string]string{

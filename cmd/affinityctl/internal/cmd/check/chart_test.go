@@ -234,7 +234,7 @@ func TestChart_DuplicateField(t *testing.T) {
 
 func TestChart_TemplateContext(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
+	clitest.AssumeNoInjection(t)
 	see := func(what string) map[string]string {
 		return map[string]string{
 			"values.yaml": "_scheduling: {affinityClass: own, extra: own}\naffinityClass: fast\n",

@@ -18,11 +18,10 @@ func podsOfClass(spec string, names ...string) (pods []string) {
 
 func TestCheck_TextAnswersFirstAndExplainsOnce(t *testing.T) {
 	t.Parallel()
-	clitest.AssumeLabelledOnly(t)
 	pods := podsOfClass("nodeSelector: {zone: dc1}", "good")
 	pods = append(pods, podsOfClass("nodeSelector: {zone: dc2}", "odd")...)
 	pods = append(pods, podsOfClass("", "a", "b", "c")...)
-	classes := clitest.WriteFile(t, clitest.Class("dc1", "nodeSelector: {zone: dc1}")+"\n---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {"+clitest.Denying+"}}}")
+	classes := clitest.WriteFile(t, clitest.Class("dc1", "nodeSelector: {zone: dc1}")+"\n---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {"+clitest.DenyingWithoutInjection+"}}}")
 
 	for golden, flag := range map[string]string{"check-shared-cause.txt": "--inject=false", "check-shared-injection.txt": "--inject"} {
 		code, out, errs := clitest.Invoke(t, strings.Join(pods, "\n---\n"), "check", "-f", "-", "--classes", classes, flag)

@@ -189,7 +189,7 @@ func TestUI_FindingLinksToWorkload(t *testing.T) {
 }
 
 func TestUI_ShowsPreferredDefault(t *testing.T) {
-	at, _ := startUI(t, "--snapshot", "internal/cases/testdata/why/preferred-default/snap.yaml", "--platform-all=warn", "--platform-inject")
+	at, _ := startUI(t, "--snapshot", "internal/cases/testdata/why/preferred-default/snap.yaml")
 	for path, want := range map[string]string{
 		"/applications": "general</a> (preferred)",
 		"/applications/shop/-?workload=StatefulSet/db": "1 Pod, 1 outside the class",
