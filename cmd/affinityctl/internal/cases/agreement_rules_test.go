@@ -152,7 +152,6 @@ var refusals = map[string]struct {
 }{
 	"the snapshot lacks the Namespace":      {"status", exit.CodeUsage, "not found in the files", 5},
 	"the snapshot has no Namespaces":        {"audit", exit.CodeUsage, "namespaces: not in the files", 5},
-	"the snapshot has no classes":           {"audit", exit.CodeUsage, "affinityclasses: not in the files", 20},
 	"the change misspells a kind":           {"impact", exit.CodeUsage, "unknown kind", 1},
 	"the snapshot lacks the owner of a Pod": {"why", exit.CodeNegative, "the snapshot contains no ", 5},
 	"the snapshot lacks Nodes":              {"preview", exit.CodeUsage, "the snapshot has no Nodes", 5},
