@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -24,7 +23,7 @@ var processSlots = make(chan struct{}, 3)
 func runAffinityctl(t *testing.T, into any, args ...string) (answered bool) {
 	t.Helper()
 	processSlots <- struct{}{}
-	command := exec.Command(affinityctl, append(platform.WithLabelledOnlyFlags(args...), "-o", "json")...) // the defaults of the server's flags
+	command := exec.Command(affinityctl, append(args, "-o", "json")...)
 	out, err := command.Output()
 	<-processSlots
 	var failed *exec.ExitError

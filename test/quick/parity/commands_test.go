@@ -245,7 +245,7 @@ func (w *scenario) comparePreview(t *testing.T, s *server, all []*evaluation, ta
 		}
 		for route, source := range map[string][]string{"preview": {"--kubeconfig", s.kubeconfig}, "preview --snapshot": {"--snapshot", snapshot}} {
 			var report struct{ Items []previewResult }
-			answered := runAffinityctl(t, &report, append([]string{"preview", "-f", writeList(t, []object{j.testCase.object})}, source...)...)
+			answered := runAffinityctl(t, &report, slices.Concat([]string{"preview", "-f", writeList(t, []object{j.testCase.object})}, source, w.flags)...)
 			got := noOutcome()
 			if answered && len(report.Items) == 1 {
 				got = report.Items[0].toOutcome(&j.server)

@@ -76,7 +76,7 @@ func gatedZoneSelector(zone string) string {
 // modeScenario combines namespaces in each mode, and ungoverned ones, with classes of each
 // enforcement action and with Pods that satisfy or violate them.
 func modeScenario() *scenario {
-	w := &scenario{name: "modes", objects: classes()}
+	w := &scenario{name: "modes", flags: []string{"--platform-all=off", "--platform-inject=false", "--reserved-nodes=off"}, objects: classes()}
 	for _, n := range []struct{ name, labels, about string }{
 		{"shop", "affinity.cozystack.io/enforce: deny", "contract"},
 		{"soft", "affinity.cozystack.io/enforce: warn", "mode"},

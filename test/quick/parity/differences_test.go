@@ -71,6 +71,8 @@ func lifecycleDifferences() []*difference {
 	free := []string{"NotGoverned NoRelease"}
 	return []*difference{
 		{"neighbours of templates", []string{routeWorkloadWebhook}, neighbours, free, "the server does not check the neighbours of a template, because its Pods do not exist yet"},
+		{"reservedNodes", []string{routeWorkloadWebhook}, []string{"Denied ClassReserved"}, []string{"Warned ClassReserved"},
+			"the server evaluates a template only in the mode of its namespace, and applies reservedNodes when the Pods are created"},
 		{"system namespace", []string{routeAudit}, nil, []string{notListed}, "audit skips namespaces that cannot be governed; why shows the hypothetical verdict"},
 		{"system namespace", []string{routeCheck}, nil, []string{"NotGoverned NoClass"}, "this test calls the server directly, but the API server never does so for an excluded namespace"},
 		{"bare", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Unknown BinaryLost"}, free, "commands apply the Pod mutation themselves"},

@@ -2,6 +2,7 @@ package parity_test
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/spf13/pflag"
@@ -19,7 +20,7 @@ type object = map[string]any
 // scenario is a cluster state and the cases to evaluate in it.
 type scenario struct {
 	name       string
-	flags      []string      // passed to both the server and the commands
+	flags      []string      // change the default installation, for both the server and the commands
 	kinds      []chains.Kind // served by the API server in addition to the default kinds
 	objects    []object      // in creation order
 	cases      []*testCase
@@ -120,13 +121,19 @@ func (a *testCase) pods(t *testing.T) (paths []string, pods []object) {
 	return paths, pods
 }
 
-// options parses the scenario's flags in the same way as the server.
+// chartFlags are the flags that the chart's default values give the server. The commands assume them.
+var chartFlags = []string{"--platform-all=standard", "--platform-inject", "--reserved-nodes=deny"}
+
+// withoutInjection returns the flags of a scenario whose Pods must reach validation as they are written.
+func withoutInjection() []string { return []string{"--platform-inject=false"} }
+
+// options parses the chart's flags and then the scenario's, in the same way as the server.
 func (w *scenario) options(t *testing.T) state.Options {
 	t.Helper()
 	var options state.Options
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	options.AddRules(flags)
-	if err := flags.Parse(w.flags); err != nil {
+	if err := flags.Parse(slices.Concat(chartFlags, w.flags)); err != nil {
 		t.Fatal(err)
 	}
 	return options

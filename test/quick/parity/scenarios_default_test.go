@@ -12,7 +12,7 @@ import (
 
 // clusterDefaultScenario has Pods and workloads whose volumes or other fields may weaken the cluster's default.
 func clusterDefaultScenario() *scenario {
-	w := &scenario{name: "the cluster's default", flags: []string{"--platform-all=standard", "--platform-inject"}}
+	w := &scenario{name: "the cluster's default"}
 	w.kinds = []chains.Kind{
 		{GroupVersionKind: schema.GroupVersionKind{Version: "v1", Kind: "PersistentVolumeClaim"}, Resource: "persistentvolumeclaims"},
 		{GroupVersionKind: schema.GroupVersionKind{Version: "v1", Kind: "PersistentVolume"}, Resource: "persistentvolumes", ClusterScoped: true},
@@ -66,7 +66,7 @@ func previousDeliveryScenario() *scenario {
 	changing["spec"].(object)["values"].(object)["_scheduling"] = object{"affinityClass": "dc2"}
 
 	old := class("old", `{nodeSelector: {pool: old}, tolerations: [{key: old, operator: Exists}]}`)
-	w := &scenario{name: "previous delivery", flags: []string{"--platform-all=standard", "--platform-inject"}}
+	w := &scenario{name: "previous delivery"}
 	w.objects = append(classes(), old, namespace("shop", ""), changing)
 	for i, spec := range []string{"{containers: [{name: c, image: i}], nodeSelector: {pool: old}}", zoneSelector("dc2"), unconstrained} {
 		w.cases = append(w.cases, &testCase{about: "previous delivery", object: pod("shop", fmt.Sprintf("p%d", i), "web", spec)})

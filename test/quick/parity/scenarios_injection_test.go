@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	denying   = "affinity.cozystack.io/enforce: deny"
-	injecting = `, affinity.cozystack.io/inject: "true"`
+	denying      = "affinity.cozystack.io/enforce: deny"
+	injecting    = `, affinity.cozystack.io/inject: "true"`
+	notInjecting = `, affinity.cozystack.io/inject: "false"`
 )
 
 // annotate adds an annotation to an object unless the value is empty, and returns the object.
@@ -46,8 +47,8 @@ func injectionScenario() *scenario {
 		class("tolerant", `{nodeSelector: {pool: tolerant}, tolerations: [{key: pool, operator: Exists}]}`))}
 	kinds := []string{"Deployment", "StatefulSet", "Job", "CronJob"}
 	for _, n := range []struct{ name, labels, defaultClass, allowed, about string }{
-		{"plain", denying, "", "", "annotation"},
-		{"defaulted", denying, "dc1", "", "default"},
+		{"plain", denying + notInjecting, "", "", "annotation"},
+		{"defaulted", denying + notInjecting, "dc1", "", "default"},
 		{"injected", denying + injecting, "", "", "injection"},
 		{"injected-default", denying + injecting, "dc12", "", "injection"},
 		{"restricted", denying + injecting, "dc1", "dc1,tolerant", "injection"},
@@ -82,9 +83,14 @@ func exclusiveScenario() *scenario {
 		class("gpu", `{nodeSelector: {topology.kubernetes.io/zone: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}`))}
 	w.objects = append(w.objects, parseYAML(`{apiVersion: v1, kind: Node, metadata: {name: reserved, labels: {topology.kubernetes.io/zone: gpu}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}`)...)
 	for _, n := range []struct{ name, labels, allowed string }{
-		{"other", denying, ""}, {"other-injected", denying + injecting, ""}, {"granted", denying, "gpu,dc1"}, {"granted-injected", denying + injecting, "gpu,dc1"},
+		{"other", denying + notInjecting, ""}, {"other-injected", denying + injecting, ""}, {"granted", denying + notInjecting, "gpu,dc1"}, {"granted-injected", denying + injecting, "gpu,dc1"},
+		{"unlabelled", "", ""},
 	} {
 		w.objects = append(w.objects, annotate(namespace(n.name, n.labels), policy.AllowedClassesAnnotation, n.allowed))
+		about := "exclusive"
+		if n.labels == "" {
+			about = "reservedNodes"
+		}
 		for _, named := range []string{"", "gpu", "dc1"} {
 			for _, fields := range []string{
 				``, `tolerations: [{operator: Exists}]`, `tolerations: [{key: other, operator: Exists}]`,
@@ -92,7 +98,7 @@ func exclusiveScenario() *scenario {
 				`tolerations: [{key: gpu, operator: Exists}], nodeSelector: {topology.kubernetes.io/zone: gpu}`,
 			} {
 				obj := annotate(pod(n.name, fmt.Sprintf("o%d", len(w.cases)), "", `{containers: [{name: c, image: i}], `+fields+`}`), policy.ClassAnnotation, named)
-				w.cases = append(w.cases, &testCase{about: "exclusive", object: obj}, &testCase{about: "exclusive", object: workloadOf("Deployment", obj)})
+				w.cases = append(w.cases, &testCase{about: about, object: obj}, &testCase{about: about, object: workloadOf("Deployment", obj)})
 			}
 		}
 	}
@@ -111,7 +117,7 @@ func exemptTemplateScenario() *scenario {
 		exemption("one-namespace", fmt.Sprintf("usernames: [%q], namespaces: [injected]", account("job"))),
 		exemption("expired", fmt.Sprintf(`usernames: [%q], expires: "2020-01-01T00:00:00Z"`, account("statefulset"))),
 		exemption("author", "usernames: [author]"))}
-	for _, n := range [][2]string{{"plain", denying}, {"injected", denying + injecting}} {
+	for _, n := range [][2]string{{"plain", denying + notInjecting}, {"injected", denying + injecting}} {
 		w.objects = append(w.objects, annotate(namespace(n[0], n[1]), policy.DefaultClassAnnotation, "dc1"))
 		for _, c := range [][2]string{{"DaemonSet", "daemon-set"}, {"Deployment", "replicaset"}, {"StatefulSet", "statefulset"}, {"Job", "job"}, {"CronJob", "job"}} {
 			for i, spec := range []string{unconstrained, zoneSelector("dc2"), zoneSelector("dc2"), zoneSelector("dc2")} {

@@ -35,7 +35,7 @@ func restoreScenario() *scenario {
 
 // exemptionScenario has Pods created by users that exemptions name, with and without --creator.
 func exemptionScenario() *scenario {
-	w := &scenario{name: "exemptions", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), namespace("soft", "affinity.cozystack.io/enforce: warn"),
+	w := &scenario{name: "exemptions", flags: withoutInjection(), objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), namespace("soft", "affinity.cozystack.io/enforce: warn"),
 		release("shop", "dc1", "dc1"), release("soft", "dc1", "dc1"), namespace("tenant-acme", `affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"`), tenant("tenants", "other", "{}"),
 		exemption("always", "usernames: [lasting], namespaces: [shop, soft, tenant-acme]"), exemption("expired", `usernames: [late], expires: "2020-01-01T00:00:00Z"`),
 		exemption("running", `usernames: [early], expires: "2999-01-01T00:00:00Z"`), exemption("elsewhere", "usernames: [elsewhere], namespaces: [other]"),
@@ -92,7 +92,7 @@ func twoZoneCluster() []object {
 
 // neighbourScenario has Pods and workloads with binary affinity to the tags of other Pods.
 func neighbourScenario() *scenario {
-	w := &scenario{name: "neighbours", objects: twoZoneCluster()}
+	w := &scenario{name: "neighbours", flags: withoutInjection(), objects: twoZoneCluster()}
 	for i, value := range []string{
 		`{"require_with_tag":["db"]}`, `{"require_with_tag":["ledger"]}`, `{"require_without_tag":["db"]}`, `{"require_without_tag":["ledger"]}`,
 		`{"prefer_with_tag":["db"]}`, `{"prefer_with_tag":["ledger"]}`, `{"prefer_without_tag":["db"]}`, `{"require_with_tag":["db"],"require_without_tag":["ledger"]}`,

@@ -8,7 +8,7 @@ import (
 
 // standardScenario has Pods and workloads that name, miss or contradict a class, in namespaces without labels.
 func standardScenario() *scenario {
-	w := &scenario{name: "standard mode", withStatus: true, flags: []string{"--platform-all=standard", "--platform-inject"}, objects: classes()}
+	w := &scenario{name: "standard mode", withStatus: true, objects: classes()}
 	for _, zone := range []string{"dc1", "dc2"} {
 		w.objects = append(w.objects, parseYAML(fmt.Sprintf("{apiVersion: v1, kind: Node, metadata: {name: %s, labels: {topology.kubernetes.io/zone: %[1]s}}}", zone))...)
 	}

@@ -177,7 +177,7 @@ func unresolvedOwnerScenario() *scenario {
 
 // templateScenario has every variant as the template of the common built-in workloads.
 func templateScenario() *scenario {
-	w := &scenario{name: "templates", objects: classes()}
+	w := &scenario{name: "templates", flags: withoutInjection(), objects: classes()}
 	for _, kind := range []string{"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob"} {
 		for _, variant := range variants() {
 			obj := addChain(w, chains.Draw(kind+" shop/web @ shop/web"), variant.class)
@@ -205,7 +205,7 @@ func operatorScenario(t *testing.T) *scenario {
 	if err != nil || len(files) < 40 {
 		t.Fatalf("%d files: %v", len(files), err)
 	}
-	w := &scenario{name: "operators", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), release("shop", "dc1", "dc1"))}
+	w := &scenario{name: "operators", flags: withoutInjection(), objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"), release("shop", "dc1", "dc1"))}
 	for i, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -242,7 +242,7 @@ func binaryValueScenario(t *testing.T) *scenario {
 	if err := yaml.UnmarshalStrict(text, &entries); err != nil || len(entries) < 200 {
 		t.Fatalf("a corpus of %d values: %v", len(entries), err)
 	}
-	w := &scenario{name: "binary values", objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"))}
+	w := &scenario{name: "binary values", flags: withoutInjection(), objects: append(classes(), namespace("shop", "affinity.cozystack.io/enforce: deny"))}
 	for i, e := range entries {
 		obj := binaryPod(fmt.Sprintf("p%d", i), e.Value+strings.Repeat(" ", max(0, e.Pad-len(e.Value))), "", unconstrained)
 		w.cases = append(w.cases, &testCase{about: "binary", object: obj}, &testCase{about: "binary", object: deployment(obj, fmt.Sprintf("d%d", i))})
