@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/owners"
@@ -53,7 +54,7 @@ func checkDenialEvents(d *Diagnosis) {
 			}
 			finding := d.addFinding(fact, Group{Namespace: object.Namespace}, object)
 			finding.Workload = object
-		case w != nil && hasDeniedHelper(d, w, event):
+		case w != nil && hasDeniedHelper(d, w, event) && !hasRecovered(w, event):
 			finding := d.addFinding(Fact{Kind: DeniedRecently, Event: event}, Group{Namespace: object.Namespace}, w.Object)
 			finding.Workload = w.Object
 		}
@@ -72,6 +73,15 @@ func hasDeniedHelper(d *Diagnosis, w *admit.Workload, event *corev1.Event) bool 
 	summary := d.Summaries[w]
 	isExplained := summary.Denied != nil || summary.Denial != nil
 	return isOnOwner && !isExplained && (w.Kind == state.Pod || d.Inventory.Kinds.Custom.Has(w.Kind))
+}
+
+// hasRecovered reports whether a per-node controller has a template that passes, and a Pod that was admitted after the
+// denial. All its Pods come from that template. For any other operator, a later Pod proves nothing about its helpers.
+func hasRecovered(w *admit.Workload, denial *corev1.Event) bool {
+	templatePasses := !slices.ContainsFunc(w.Templates(), (*admit.Item).HasComplaint)
+	// Both times have whole seconds, so a Pod from the second of the denial counts as later.
+	isLater := func(pod *admit.Item) bool { return !pod.Created.Before(denial.LastTimestamp.Time) }
+	return workload.IsPerNodeKind(w.Kind) && templatePasses && slices.ContainsFunc(w.Pods(), isLater)
 }
 
 // checkReleaseDenials reports the failed releases whose denied Pod no workload shows. That is so for a hook that is a

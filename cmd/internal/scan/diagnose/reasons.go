@@ -160,6 +160,9 @@ const (
 	// class, or for a Pod that has no owner or that a Service owns. A failed HelmRelease gets the warning if no
 	// workload shows the denial, as with a hook that is a bare Pod.
 	//
+	// An operator's resource keeps the note after a fix, because the denied Pod may be a helper that has no template.
+	// An OpenKruise DaemonSet or BroadcastJob loses it once its template passes and it has a newer Pod.
+	//
 	// Fails on: `missing`, unless it is a note.
 	ReasonPodsDenied review.Reason = "PodsDenied"
 
