@@ -27,6 +27,9 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 
 	const asDev = " --as=dev"
 	agent := func(name string) string { return workload("DaemonSet", "guest", name, toleratesAll+hostPath) }
+	removeAnnotation := func(name string) string {
+		return "kubectl patch -n guest daemonset/" + name + ` -p {"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/node-agent":null}}}}}`
+	}
 	forged := strings.Replace(workload("DaemonSet", "guest", "forged", "nodeSelector: {pool: spare}"), "template: {metadata: {",
 		`template: {metadata: {annotations: {affinity.cozystack.io/injected: '{"classes":["general"],"nodeSelector":{"pool":"spare"}}'}, `, 1)
 
@@ -58,9 +61,10 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 	})
 
 	t.Run("an admin makes it a node agent", func(t *testing.T) {
-		const patch = `kubectl patch -n guest daemonset/render -p {"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/node-agent":null}}}}}`
-		c.expect(t, 0, "no change", "", patch+asDev)
-		c.expect(t, 0, "patched", "", patch)
+		// kubectl's "no change" also compares the status, which the leader patches to retry this denied DaemonSet.
+		const printsResult = ` -o jsonpath=generation={.metadata.generation},node-agent=<{.spec.template.metadata.annotations.affinity\.cozystack\.io/node-agent}>`
+		c.expect(t, 0, "generation=1,node-agent=<false>$", "", removeAnnotation("render")+printsResult+asDev)
+		c.expect(t, 0, "generation=2,node-agent=<>$", "", removeAnnotation("render")+printsResult)
 		c.awaitNodes(t, "guest", "render", "gpu")
 	})
 
@@ -81,6 +85,7 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 		}
 		c.expect(t, 1, guardRejects, "", "kubectl set image -n guest daemonset/network c=other"+asDev)
 		c.expect(t, 1, guardRejects, agent("own"), "kubectl replace -f -"+asDev)
+		c.expect(t, 1, guardRejects, "", removeAnnotation("own")+asDev)
 
 		c.expect(t, 0, "created", workload("DaemonSet", "guest", "plain", ""), dryRun+asDev)
 		c.expect(t, 0, "labeled", "", "kubectl label -n guest daemonset/network edited=true"+asDev)
