@@ -29,25 +29,25 @@ type auditReport struct {
 	}
 }
 
-// readerKubeconfig returns the kubeconfig of a user who has only the read permissions that
+// readerKubeconfig returns the kubeconfig of a new user who has only the read permissions that
 // affinityctl needs.
-func readerKubeconfig(t *testing.T) string {
+func readerKubeconfig(t *testing.T, user string) string {
 	t.Helper()
 	read := func(group string, resources ...string) rbacv1.PolicyRule {
 		return rbacv1.PolicyRule{Verbs: []string{"get", "list"}, APIGroups: []string{group}, Resources: resources}
 	}
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "ctl-reader"}, Rules: []rbacv1.PolicyRule{
+	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: user}, Rules: []rbacv1.PolicyRule{
 		read("", "pods", "nodes", "namespaces", "replicationcontrollers", "resourcequotas", "limitranges", "persistentvolumeclaims", "persistentvolumes", "serviceaccounts", "events"),
 		read("apps", "*"), read("batch", "*"), read("storage.k8s.io", "*"),
 		read("node.k8s.io", "runtimeclasses"), read("scheduling.k8s.io", "priorityclasses"), read("resource.k8s.io", "*"),
 		read("cozystack.io", "*"), read("postgresql.cnpg.io", "clusters"), read("apps.cozystack.io", "tenants"), read("helm.toolkit.fluxcd.io", "helmreleases"),
 	}}
-	binding := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "ctl-reader"},
-		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "ctl-reader"},
-		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: "ctl-reader"}}}
+	binding := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: user},
+		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: user},
+		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: user}}}
 	create(t, role, binding)
 	t.Cleanup(func() { remove(t, role, binding) })
-	kubeconfig, err := env.Kubeconfig("ctl-reader", "ctl-reader", "system:authenticated")
+	kubeconfig, err := env.Kubeconfig(user, user, "system:authenticated")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestAffinityctlAudit_MatchesAdmission(t *testing.T) {
 	createClasses(t, zoneClass("dc-audit"))
 	create(t, deploy(t, release{ns, "good", "dc-audit"}).inZone("dc-audit").deployment(1), deploy(t, release{ns, "bad", "dc-audit"}).deployment(1))
 	pods := awaitScheduledPods(t, ns, 2)
-	kubeconfig, log := readerKubeconfig(t), openAuditLog(t)
+	kubeconfig, whyKubeconfig, log := readerKubeconfig(t, "ctl-reader"), readerKubeconfig(t, "ctl-why-reader"), openAuditLog(t)
 
 	report := runAudit(t, kubeconfig, ns)
 	if s := report.Summary; s.Pods != 2 || s.Allowed != 1 || s.Denied != 1 || s.Unknown != 0 || len(report.Releases) != 1 {
@@ -72,25 +72,42 @@ func TestAffinityctlAudit_MatchesAdmission(t *testing.T) {
 	if bad.Release != ns+"/bad" || bad.Class != "dc-audit" || bad.Mode != "warn" {
 		t.Errorf("%+v", bad)
 	}
-	checkMatchesAdmission(t, kubeconfig, ns, pods["bad"], bad.Findings[0].Message)
+	checkMatchesAdmission(t, kubeconfig, whyKubeconfig, ns, pods["bad"], bad.Findings[0].Message)
 
 	setNodeZone(t, "audited", "elsewhere")
 	good := runAudit(t, kubeconfig, ns).Releases
 	if len(good) != 2 || len(good[1].Findings) != 1 || good[1].Findings[0].Pod != pods["good"].Name || !good[1].Findings[0].Outside || good[1].Findings[0].Verdict != "Allowed" {
 		t.Errorf("the Pod on a node that was relabelled is not found: %+v", good)
 	}
-	for _, event := range log.events(t, "ctl-reader") {
-		if event.User.Username == "ctl-reader" && (event.Verb != "get" && event.Verb != "list" || event.ResponseStatus.Code == 403) {
-			t.Errorf("%s %s: %d", event.Verb, event.RequestURI, event.ResponseStatus.Code)
+
+	if got := requestsBeyondReading(t, log, "ctl-reader"); len(got) > 0 {
+		t.Errorf("audit or lineage sent %q, want only reads", got)
+	}
+	// why tests the server with one dry run, and gives its verdict even if the user may not create Pods.
+	want := []string{"create /api/v1/namespaces/" + ns + "/pods?dryRun=All: 403"}
+	if got := requestsBeyondReading(t, log, "ctl-why-reader"); !slices.Equal(got, want) {
+		t.Errorf("why sent %q besides its reads, want %q", got, want)
+	}
+}
+
+// requestsBeyondReading returns the requests of a user that were forbidden, or were neither a get nor a list.
+func requestsBeyondReading(t *testing.T, log *auditLog, user string) (requests []string) {
+	t.Helper()
+	for _, event := range log.events(t, user) {
+		isRead := event.Verb == "get" || event.Verb == "list"
+		if event.User.Username == user && (!isRead || event.ResponseStatus.Code == 403) {
+			uri, _, _ := strings.Cut(event.RequestURI, "&timeout=")
+			requests = append(requests, fmt.Sprintf("%s %s: %d", event.Verb, uri, event.ResponseStatus.Code))
 		}
 	}
+	return requests
 }
 
 // checkMatchesAdmission checks that affinityctl why and admission both give message for the Pod, and
 // that affinityctl lineage finds its release.
-func checkMatchesAdmission(t *testing.T, kubeconfig, ns string, pod corev1.Pod, message string) {
+func checkMatchesAdmission(t *testing.T, kubeconfig, whyKubeconfig, ns string, pod corev1.Pod, message string) {
 	t.Helper()
-	out, output, code := affinityctl(t, kubeconfig, "why", "pod/"+pod.Name, "-n", ns, "--mode", "deny", "-o", "json")
+	out, output, code := affinityctl(t, whyKubeconfig, "why", "pod/"+pod.Name, "-n", ns, "--mode", "deny", "-o", "json")
 	var why struct {
 		Items []struct{ Verdict, Message string }
 	}
