@@ -52,10 +52,10 @@ func TestArgo_PodsAreReviewedWhileConfigurationsAreReplaced(t *testing.T) {
 		}
 		return byName
 	}
-	previous, current, withLabelKey := render(previousChart), render(currentChart), render(currentChart, "platformNamespaces.labelKey="+tenantLabel)
+	handover, current, withLabelKey := render(handoverChart), render(currentChart), render(currentChart, "platformNamespaces.labelKey="+tenantLabel)
 
 	for change, states := range map[string][2]map[string]*unstructured.Unstructured{
-		"upgrade": {previous, current}, "rollback": {current, previous},
+		"upgrade from 0.16.0": {handover, current}, "rollback to 0.16.0": {current, handover},
 		"add labelKey": {current, withLabelKey}, "remove labelKey": {withLabelKey, current},
 	} {
 		live, target := maps.Clone(states[0]), states[1]

@@ -61,8 +61,15 @@ func injectNewCA(t *testing.T) []byte {
 	return ca.CertPEM()
 }
 
-// Without server-side apply, Helm patches objects as Helm 3 does.
 func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
+	checkHelmKeepsInjectedBundle(t, previousChart, func(string) bool { return true })
+}
+
+// checkHelmKeepsInjectedBundle starts from a released chart. survivesUpgrade reports whether the configuration of an
+// entry has the same name in that chart. The injector fills the other entries after the upgrade.
+//
+// Without server-side apply, Helm patches objects as Helm 3 does.
+func checkHelmKeepsInjectedBundle(t *testing.T, released string, survivesUpgrade func(entry string) bool) {
 	for way, flag := range map[string]string{serverSide: "--server-side=true", clientSide: "--server-side=false"} {
 		t.Run(way, func(t *testing.T) {
 			if way == clientSide {
@@ -70,13 +77,14 @@ func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 			}
 			u := newInstaller(t)
 			installCertManagerCRDs(t, u)
-			u.install(previousChart, flag)
+			u.install(released, flag)
 			injectNewCA(t)
 			ca := injectNewCA(t)
 			u.upgrade("--set=platformNamespaces.mode=warn")
-			// Only the configuration of this entry has kept its name. The injector fills the others.
-			if kept := strings.Contains(storedBundles(t)["release-touch.affinity.cozystack.io"], string(ca)); way == serverSide && !kept {
-				t.Error("the upgrade from the released chart has removed the injected CA")
+			for entry, bundle := range storedBundles(t) {
+				if way == serverSide && survivesUpgrade(entry) && !strings.Contains(bundle, string(ca)) {
+					t.Errorf("the upgrade from the released chart has removed the injected CA from %s", entry)
+				}
 			}
 			injectCA(t, ca)
 

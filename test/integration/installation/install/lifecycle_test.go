@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
-// previousChart is release 0.16.0.
-const previousChart = "testdata/affinity-webhook-8886135e.tgz"
+// previousChart is release 0.17.0.
+const previousChart = "testdata/affinity-webhook-82301120.tgz"
 
 // Only the default values govern this namespace.
 const unlabelledNamespace = `
@@ -38,30 +38,38 @@ func defaultProbes() []podstream.Probe {
 
 // The server is the current program throughout. make test-upgrade runs the released one.
 func TestLifecycle_DefaultInstallation(t *testing.T) {
+	u := startDefaultInstallation(t, previousChart)
+	checkRollout(t, "upgrade", "standard", func(u *installer) { u.upgrade(helmProvider) })
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
+	checkRollout(t, "deny mode", "deny", upgradeWith("--set=platformNamespaces.mode=deny"))
+	checkRollout(t, "new certificate", "deny", renewCertificate)
+	checkRollout(t, "rollback to the previous release", "standard", func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
+
+	checkClassesSurviveUninstall(t, u)
+}
+
+// startDefaultInstallation installs a chart without values, starts the current server, and creates the objects that
+// defaultProbes need.
+func startDefaultInstallation(t *testing.T, chart string) *installer {
+	t.Helper()
 	u := newInstaller(t)
-	u.install(previousChart, helmProvider)
+	u.install(chart, helmProvider)
 	finishRollout(t)
 	startServer(t)
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
 	createReservedClass(t, u)
 	waitForMode(t, "standard")
+	return u
+}
 
-	// Each change first meets the old replica, which a new one then replaces.
-	step := func(name, wantMode string, change func(*installer)) {
-		t.Helper()
-		checkUnderLoad(t, name, defaultProbes(), change)
-		objects.Must(t, cp.Terminate(platform.Server))
-		startServer(t)
-		finishRollout(t)
-		waitForMode(t, wantMode)
-	}
-	step("upgrade", "standard", func(u *installer) { u.upgrade(helmProvider) })
-	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-	step("deny mode", "deny", upgradeWith("--set=platformNamespaces.mode=deny"))
-	step("new certificate", "deny", renewCertificate)
-	step("rollback to the previous release", "standard", func(u *installer) { u.shell("helm rollback " + platform.Server + " 1") })
-
-	checkClassesSurviveUninstall(t, u)
+// checkRollout makes a change under load. The change first meets the old replica, which a new one then replaces.
+func checkRollout(t *testing.T, name, wantMode string, change func(*installer)) {
+	t.Helper()
+	checkUnderLoad(t, name, defaultProbes(), change)
+	objects.Must(t, cp.Terminate(platform.Server))
+	startServer(t)
+	finishRollout(t)
+	waitForMode(t, wantMode)
 }
 
 // waitForMode waits until namespaces without labels have the mode, get their default class, and are kept off

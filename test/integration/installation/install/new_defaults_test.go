@@ -48,7 +48,7 @@ func TestNewDefaults_WithoutValues(t *testing.T) {
 		newInstaller(t).followAdvice(keep)
 		checkRules(t, nil)
 	})
-	u.returnToPreviousRelease()
+	u.returnToOldDefaults()
 
 	t.Run("go on", func(t *testing.T) {
 		u := newInstaller(t)
@@ -59,7 +59,7 @@ func TestNewDefaults_WithoutValues(t *testing.T) {
 		u.followAdvice(toStandard)
 		checkRules(t, defaultRules)
 	})
-	u.returnToPreviousRelease()
+	u.returnToOldDefaults()
 
 	t.Run("the notes after --reuse-values", func(t *testing.T) {
 		u := newInstaller(t)
@@ -86,7 +86,7 @@ func TestNewDefaults_WithCozystackValues(t *testing.T) {
 	keep := findCommands(t, u.checkStopped(resetThenReuse), 1)[0]
 	u.followAdvice(keep)
 	checkRules(t, oldRules)
-	u.returnToPreviousRelease()
+	u.returnToOldDefaults()
 
 	// --reuse-values only postpones the new defaults.
 	u.upgrade(reuse)
@@ -101,7 +101,7 @@ func TestNewDefaults_WithCozystackValues(t *testing.T) {
 func (u *installer) installWithOldDefaults(flags ...string) {
 	u.t.Helper()
 	u.install(oldDefaultsChart, flags...)
-	u.shell("helm upgrade " + platform.Server + " " + previousChart + " " + reuse)
+	u.shell("helm upgrade " + platform.Server + " " + handoverChart + " " + reuse)
 	finishRollout(u.t)
 }
 
@@ -141,8 +141,8 @@ func (u *installer) followAdvice(command string) string {
 	return u.shell(standIn + "\n" + command)
 }
 
-// returnToPreviousRelease rolls back to the revision that installWithOldDefaults left.
-func (u *installer) returnToPreviousRelease() {
+// returnToOldDefaults rolls back to the revision that installWithOldDefaults left.
+func (u *installer) returnToOldDefaults() {
 	u.t.Helper()
 	u.shell("helm rollback " + platform.Server + " 2")
 	finishRollout(u.t)

@@ -26,13 +26,15 @@ import (
 
 const (
 	currentChart = "../../../../charts/affinity-webhook"
-	// previousChart is release 0.16.0, whose configurations have other names.
-	previousChart = "../../../integration/installation/install/testdata/affinity-webhook-8886135e.tgz"
+	// previousChart is release 0.17.0.
+	previousChart = "../../../integration/installation/install/testdata/affinity-webhook-82301120.tgz"
+	// handoverChart is release 0.16.0, whose configurations have other names.
+	handoverChart = "../../../integration/installation/install/testdata/affinity-webhook-8886135e.tgz"
 
 	helm3Variable = "AFFINITYCLASS_TEST_HELM3"
 )
 
-// releasedValues are the installations of release 0.16.0 that the tests upgrade.
+// releasedValues are the installations of a released chart that the tests upgrade.
 var releasedValues = []string{
 	"",
 	platform.LabelledOnly,
@@ -72,14 +74,16 @@ func switchEntries(t *testing.T, program string) {
 		})
 	}
 
-	for _, values := range releasedValues {
-		t.Run("from 0.16.0 with "+values, func(t *testing.T) {
-			r := w.installRelease(t, program, previousChart, values)
-			r.upgrade(values)
-			r.helm("rollback", name)
-			r.check(previousChart, values)
-			r.upgrade(values)
-		})
+	for _, chart := range []string{previousChart, handoverChart} {
+		for _, values := range releasedValues {
+			t.Run("from "+filepath.Base(chart)+" with "+values, func(t *testing.T) {
+				r := w.installRelease(t, program, chart, values)
+				r.upgrade(values)
+				r.helm("rollback", name)
+				r.check(chart, values)
+				r.upgrade(values)
+			})
+		}
 	}
 }
 
