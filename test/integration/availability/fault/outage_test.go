@@ -45,14 +45,14 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 	creates.stop()
 	creates.checkInvariants(t, webhookUnreachable, apiServerError)
 	creates.checkStoredPods(t, shop)
-	for _, free := range []string{platform.Namespace, "kube-system", "default"} {
+	for _, free := range []string{platform.Namespace, "kube-system"} {
 		harness.Eventually(t, func() error { // The default ServiceAccount may not exist yet.
 			return installed.Client.Create(t.Context(), newPod(free, "free-"), client.DryRunAll)
 		})
 	}
 
-	removeLabel := harness.OutageCommands(t, "## Disable enforcement")[2]
-	for _, command := range append([]string{removeLabel}, harness.OutageCommands(t, "## Last resort")[1:]...) {
+	leaveDenyMode := strings.Join(harness.OutageCommands(t, "## Disable enforcement")[1:3], " && ")
+	for _, command := range append([]string{leaveDenyMode}, harness.OutageCommands(t, "## Last resort")[1:]...) {
 		for part := range strings.SplitSeq(command, " && ") {
 			runKubectl(t, part)
 		}
@@ -145,6 +145,10 @@ func restoreEnforcement(t *testing.T) {
 	patch := []byte(`{"metadata":{"labels":{"` + enforce + `":"deny"}}}`)
 	objects.Must(t, installed.Client.Patch(t.Context(), shop, client.RawPatch("application/merge-patch+json", patch)))
 	objects.Must(t, installed.Configure(t.Context(), service.url))
+
+	policies, err := platform.Rendered(t.Context(), nil, "policy/*")
+	objects.Must(t, err)
+	objects.Must(t, installed.Apply(t.Context(), policies...))
 }
 
 // waitForOutcome waits until a violating Pod has the given outcome. The API server sees changes to

@@ -123,6 +123,7 @@ func (a adoptionFixture) adopt(t *testing.T, code int, flags ...string) *adoptio
 // Adoption upgrades the charts with their classes before anything is denied, and reports what would
 // be denied. Following its advice brings the namespace to deny mode without a denial.
 func TestAdopt_NamespaceOfCharts(t *testing.T) {
+	useLabelledOnly(t)
 	a := adoptionFixture{release{namespace: "adopted-charts"}}
 	a.deploy(t)
 	if predicted := a.adopt(t, 0); predicted.Next != policy.Audit || predicted.Audit.Summary.Underived != adoptedReleases {

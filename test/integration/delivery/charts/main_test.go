@@ -22,13 +22,27 @@ var (
 	world *platform.Platform
 )
 
+var clusterOptions = controlplane.Options{WebhookClientCertificate: true}
+
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{WebhookClientCertificate: true}, setUp)
+	harness.Main(m, &cp, clusterOptions, func(ctx context.Context) error {
+		return setUp(ctx, "deliveries[0].chart=named-in-status,deliveries[0].delivery=pod")
+	})
 }
 
-func setUp(ctx context.Context) error {
+// useLabelledOnly replaces the package's cluster until the test ends, because the default installation has no
+// ungoverned namespace. The test must not be parallel.
+func useLabelledOnly(t *testing.T) {
+	t.Helper()
+	sharedPlane, sharedWorld := cp, world
+	t.Cleanup(func() { cp, world = sharedPlane, sharedWorld })
+	cp = controlplane.ForTest(t, clusterOptions)
+	objects.Must(t, setUp(t.Context(), platform.LabelledOnly))
+}
+
+func setUp(ctx context.Context, values ...string) error {
 	var err error
-	if world, err = platform.Install(ctx, cp, platform.Options{Values: []string{"deliveries[0].chart=named-in-status,deliveries[0].delivery=pod"}}); err != nil {
+	if world, err = platform.Install(ctx, cp, platform.Options{Values: values}); err != nil {
 		return err
 	}
 	var specs []controlplane.NodeSpec

@@ -60,7 +60,7 @@ func TestEvent_OperatorResourceIgnoresNewClass(t *testing.T) {
 }
 
 func TestEvent_ReleaseInUngovernedNamespace(t *testing.T) {
-	t.Parallel()
+	useLabelledOnly(t)
 	r, target := release{chart: small + "closed", namespace: "ungoverned-home"}, release{namespace: "governed-target"}
 	object := r.withClassAnnotation("dc2")
 	for field, value := range map[string]string{"targetNamespace": target.namespace, "releaseName": "app"} {

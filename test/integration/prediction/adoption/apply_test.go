@@ -14,7 +14,7 @@ import (
 func TestImpact_MergeMatchesKubectlApply(t *testing.T) {
 	for side, flags := range map[string][]string{"client": nil, "server": {"--server-side", "--force-conflicts"}} {
 		t.Run(side, func(t *testing.T) {
-			n := newNamespace(t, "apply-"+side, "deny")
+			n := newNamespace(t, "apply-"+side)
 			apply := slices.Concat([]string{"apply", "-f", "-"}, flags)
 			compare := func(name, manifest, want string) {
 				t.Helper()
@@ -63,7 +63,7 @@ func TestImpact_MergeMatchesKubectlApply(t *testing.T) {
 }
 
 func TestImpact_NamesIdleCustomWorkload(t *testing.T) {
-	n := newNamespace(t, "idle-custom", "deny")
+	n := newNamespace(t, "idle-custom")
 	n.apply(`apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: scaledjobs.keda.sh}

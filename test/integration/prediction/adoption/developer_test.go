@@ -19,7 +19,7 @@ func (n namespace) grant(role string) string {
 }
 
 func TestWhy_WithEditRole(t *testing.T) {
-	n := newNamespace(t, "developer", "deny")
+	n := newNamespace(t, "developer")
 	n.kubectl("", "annotate", "namespace", n.name, defaultDC1)
 	as := n.grant("edit")
 	n.apply(strings.Replace(webDeployment("", inDC1), "name: c,", "name: c, resources: {requests: {cpu: 200}},", 1))

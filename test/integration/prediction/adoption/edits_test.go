@@ -15,10 +15,10 @@ func (n namespace) ownClass(zoneName string) string {
 }
 
 func TestSelectorEdit_AppliesToNewPods(t *testing.T) {
-	n := newNamespace(t, "edited", "deny")
+	n := newNamespace(t, "edited")
 	const named = "annotations: {affinity.cozystack.io/class: edited}"
 	n.apply(n.ownClass("dc1"))
-	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true")
+	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true", "--overwrite")
 	n.awaitDryRun(named, "", zone+": dc1")
 	n.apply(deployment(named, "", ""))
 	n.apply(strings.NewReplacer("Deployment", "DaemonSet", "web", "agent").Replace(deployment(named, "", "")))
@@ -44,7 +44,7 @@ func TestSelectorEdit_AppliesToNewPods(t *testing.T) {
 }
 
 func TestSelectorEdit_IsRejectedWhileDelivered(t *testing.T) {
-	n := newNamespace(t, "delivered", "deny")
+	n := newNamespace(t, "delivered")
 	awaitCount := func(count string) {
 		n.kubectl("", "wait", "affinityclass/"+n.name, "--for=jsonpath={.status.deliveredReleases}="+count, "--timeout=2m")
 	}

@@ -38,7 +38,7 @@ func (n namespace) labels() string {
 }
 
 func TestAdopt_DoesNotStrandDatabase(t *testing.T) {
-	n := newNamespace(t, "stranded", "")
+	n := newUngovernedNamespace(t, "stranded")
 	n.deployDatabase("dc1")
 	var adoption struct{ Audit auditReport }
 	if code := n.affinityctl("", &adoption, "adopt", "--apply"); code != 1 || adoption.Audit.ProblemCounts["VolumeOutsideClass"] != 1 || strings.Contains(n.labels(), "enforce") {
@@ -57,7 +57,7 @@ func TestAdopt_DoesNotStrandDatabase(t *testing.T) {
 }
 
 func TestClassChange_StrandsVolume(t *testing.T) {
-	n := newNamespace(t, "moved", "deny")
+	n := newNamespace(t, "moved")
 	n.deployDatabase("dc2")
 	n.assertAuditPasses()
 	moved := release(databaseChart, "dc1", "timeout: 5s")
@@ -73,7 +73,7 @@ func TestClassChange_StrandsVolume(t *testing.T) {
 }
 
 func TestClassChange_RolledBack(t *testing.T) {
-	n := newNamespace(t, "rolled-back", "deny")
+	n := newNamespace(t, "rolled-back")
 	n.apply(release("charts/examples/stateful", "dc2", "timeout: 2m, values: {replicas: 1}"))
 	n.awaitRelease("Ready")
 	moved := release("charts/examples/stateful", "dc1", "suspend: true, timeout: 2m, values: {replicas: 1}")
@@ -98,7 +98,7 @@ func TestClassChange_RolledBack(t *testing.T) {
 }
 
 func TestAdopt_InjectAndUndo(t *testing.T) {
-	n := newNamespace(t, "injected", "")
+	n := newUngovernedNamespace(t, "injected")
 	n.apply(deployment(namesDC1, "", prefersDC2))
 	n.awaitPods("web-", "dc2")
 	n.problem("ClassIgnored", "deployment/web")
@@ -142,7 +142,7 @@ func TestAdopt_InjectAndUndo(t *testing.T) {
 
 // A Deployment whose new Pod never becomes available stands in for a paused canary.
 func TestAudit_StableReplicaSetOfCanary(t *testing.T) {
-	n := newNamespace(t, "canary", "deny")
+	n := newNamespace(t, "canary")
 	const strategy = "replicas: 3, strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}"
 	n.apply(deployment("", strategy, prefersDC2))
 	stable := n.awaitPods("web-", "dc2", "dc2", "dc2")
@@ -176,7 +176,7 @@ func (n namespace) awaitRecreationDenied(pods []string) {
 
 // The test creates the Deployment, in place of an operator that sets no owner references.
 func TestAudit_ReleaseWithoutPods(t *testing.T) {
-	n := newNamespace(t, "unlinked", "deny")
+	n := newNamespace(t, "unlinked")
 	n.apply(release("test/integration/prediction/adoption/testdata/settings", "dc1", ""))
 	n.apply(deployment("", "", prefersDC2))
 	n.awaitRelease("Ready")
@@ -189,7 +189,7 @@ func TestAudit_ReleaseWithoutPods(t *testing.T) {
 	}
 
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc1")
-	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true")
+	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true", "--overwrite")
 	n.awaitDryRun("", "", zone+": dc1")
 	n.kubectl("", "delete", "pods", "--all")
 	n.awaitPods("web-", "dc1")
@@ -197,7 +197,7 @@ func TestAudit_ReleaseWithoutPods(t *testing.T) {
 }
 
 func TestAudit_HookWithoutFluxLabel(t *testing.T) {
-	n := newNamespace(t, "hooks", "deny")
+	n := newNamespace(t, "hooks")
 	n.apply(release("test/integration/delivery/charts/testdata/hook", "dc1", "postRenderStrategy: nohooks"))
 	n.awaitRelease("Ready")
 	if selector := n.kubectl("", "get", "pods", "-o", "jsonpath={.items[0].kind}{.items[0].spec.nodeSelector}"); selector != "Pod" {
@@ -209,7 +209,7 @@ func TestAudit_HookWithoutFluxLabel(t *testing.T) {
 }
 
 func TestAudit_DeniedJobOfOperator(t *testing.T) {
-	n := newNamespace(t, "job", "deny")
+	n := newNamespace(t, "job")
 	const cluster = "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: pg, " + namesDC1 + "}\nspec: {instances: 1, %s}"
 	n.apply(fmt.Sprintf(cluster, ""))
 	n.awaitDenial("Job")
@@ -225,7 +225,7 @@ func TestAudit_DeniedJobOfOperator(t *testing.T) {
 }
 
 func TestAudit_PendingInFullClass(t *testing.T) {
-	n := newNamespace(t, "full", "deny")
+	n := newNamespace(t, "full")
 	large := func(name, metadata, fields string) string {
 		return strings.Replace(pod(name, metadata, fields), "name: main", "name: main, resources: {requests: {cpu: 16}}", 1)
 	}
@@ -238,7 +238,7 @@ func TestAudit_PendingInFullClass(t *testing.T) {
 }
 
 func TestImpact_Exclusive(t *testing.T) {
-	n := newNamespace(t, "foreign", "deny")
+	n := newNamespace(t, "foreign")
 	const onGPU = "nodeSelector: {" + zone + ": gpu}, tolerations: [{key: gpu, operator: Exists}]"
 	const class = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: gpu}\nspec: {nodeSelector: {" + zone + ": gpu}, exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}"
 	n.apply(pod("miner", "", onGPU))

@@ -20,7 +20,7 @@ func (n namespace) expectImpact(change string, wantCode int, want string, flags 
 // injectByDefault turns injection on, and waits until new Pods get the default class dc2.
 func (n namespace) injectByDefault() {
 	n.t.Helper()
-	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true")
+	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true", "--overwrite")
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc2")
 	n.awaitDryRun("", "", zone+": dc2")
 }
@@ -48,7 +48,7 @@ func (n namespace) checkClassChanges(resource, pod string) {
 }
 
 func TestImpact_ClassOfListedOperator(t *testing.T) {
-	n := newNamespace(t, "listed", "deny")
+	n := newNamespace(t, "listed")
 	n.injectByDefault()
 	n.apply("apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: pg}\nspec: {instances: 1}")
 	n.kubectl("", "wait", "pod/pg-1", "--for=create", "--timeout=3m")
@@ -61,7 +61,7 @@ func TestImpact_ClassOfListedOperator(t *testing.T) {
 // The server may read this kind, but no table has its paths. The test creates the StatefulSet in place of its operator.
 func TestImpact_ClassOfUnlistedOperator(t *testing.T) {
 	const group = "postgres-operator.crunchydata.com"
-	n := newNamespace(t, "unlisted", "deny")
+	n := newNamespace(t, "unlisted")
 	n.injectByDefault()
 	n.apply(fmt.Sprintf(`apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -85,7 +85,7 @@ func TestImpact_RejectedPods(t *testing.T) {
 		"account":  {"serviceAccountName: sender", "ServiceAccount sender does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newNamespace(t, "rejected-"+name, "deny")
+			n := newNamespace(t, "rejected-"+name)
 			n.injectByDefault()
 			n.apply(deployment("", recreate, ""))
 			n.awaitPods("web", "dc2")

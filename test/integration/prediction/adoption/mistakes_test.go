@@ -22,7 +22,7 @@ func (n namespace) awaitWarning(text, stdin string, args ...string) {
 
 func TestMistakes_WarnOnApply(t *testing.T) {
 	const prefix = "affinity.cozystack.io/"
-	n := newNamespace(t, "mistyped", "deny")
+	n := newNamespace(t, "mistyped")
 	n.apply(deployment("", "", ""))
 	n.apply(release("charts/examples/web", "dc1", "suspend: true"))
 

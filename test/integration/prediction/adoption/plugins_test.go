@@ -66,7 +66,7 @@ func (n namespace) retirePlugin() {
 }
 
 func TestPlugins_RetiredSelectorWasNeeded(t *testing.T) {
-	n := newNamespace(t, "retired-needed", "")
+	n := newUngovernedNamespace(t, "retired-needed")
 	n.deployWithPlugin("dc1")
 	n.expect("adopt --apply", 0, "is in mode deny", "a dry run shows that another admission plugin adds it")
 
@@ -84,7 +84,7 @@ func TestPlugins_RetiredSelectorWasNeeded(t *testing.T) {
 }
 
 func TestPlugins_RetiredSelectorConflicted(t *testing.T) {
-	n := newNamespace(t, "retired-conflict", "")
+	n := newUngovernedNamespace(t, "retired-conflict")
 	n.deployWithPlugin("dc2")
 	out := n.expect("adopt --inject --apply", 1, "would be denied", "remove the Namespace annotation "+podNodeSelector, "Nothing was changed")
 	if strings.Contains(out, "had no effect") {
@@ -101,7 +101,7 @@ func TestPlugins_RetiredSelectorConflicted(t *testing.T) {
 
 // No Pod runs, so only a dry run shows what the annotation does. This API server is not OpenShift.
 func TestPlugins_AnnotationOfIdleWorkload(t *testing.T) {
-	n := newNamespace(t, "annotated", "")
+	n := newUngovernedNamespace(t, "annotated")
 	n.apply(strings.Replace(webDeployment("", ""), "spec: {selector", "spec: {replicas: 0, selector", 1))
 	n.kubectl("", "annotate", "namespace", n.name, defaultDC1, podNodeSelector+"="+zone+"=dc2")
 	n.awaitMutatedDryRun(zone + ": dc2")
@@ -121,7 +121,7 @@ func TestPlugins_AnnotationOfIdleWorkload(t *testing.T) {
 
 func TestPlugins_AllowListRejectsInjectedToleration(t *testing.T) {
 	const allowList = `scheduler.alpha.kubernetes.io/tolerationsWhitelist=[{"operator":"Exists","effect":"NoExecute"}]`
-	n := newNamespace(t, "allow-list", "")
+	n := newUngovernedNamespace(t, "allow-list")
 	n.apply(`{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: tolerant},
   spec: {nodeSelector: {` + zone + `: dc2}, tolerations: [{key: team, operator: Exists, effect: NoSchedule}]}}`)
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=tolerant", allowList)

@@ -25,7 +25,7 @@ func (n namespace) awaitMutatedDryRun(text string) {
 }
 
 func TestAdopt_StopsBeforeUntoleratedTaint(t *testing.T) {
-	n := newNamespace(t, "untolerated", "")
+	n := newUngovernedNamespace(t, "untolerated")
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=arm")
 	n.apply(webDeployment("", ""))
 	n.kubectl("", "rollout", "status", "deployment/web", "--timeout=2m")
@@ -44,9 +44,9 @@ func TestAdopt_StopsBeforeUntoleratedTaint(t *testing.T) {
 }
 
 func TestAudit_GatedPodAfterClassChange(t *testing.T) {
-	n := newNamespace(t, "gated", "deny")
+	n := newNamespace(t, "gated")
 	n.kubectl("", "annotate", "namespace", n.name, "affinity.cozystack.io/default-class=dc1")
-	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true")
+	n.kubectl("", "label", "namespace", n.name, "affinity.cozystack.io/inject=true", "--overwrite")
 	n.awaitMutatedDryRun(zone + ": dc1")
 	n.kubectl("", "run", "p", "--image=x", `--overrides={"spec":{"schedulingGates":[{"name":"example.com/queue"}]}}`)
 	n.assertAuditPasses()
@@ -67,7 +67,7 @@ func TestAudit_GatedPodAfterClassChange(t *testing.T) {
 
 // The policy stands for any other mutating webhook. The template passes, and its Pods do not.
 func TestAdopt_SeesWhatAnotherWebhookChanges(t *testing.T) {
-	n := newNamespace(t, "mutated", "")
+	n := newUngovernedNamespace(t, "mutated")
 	n.apply(`apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata: {name: mutated}
