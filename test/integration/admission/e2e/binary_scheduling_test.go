@@ -1,6 +1,10 @@
 package e2e_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/cozystack/affinityclass/test/framework/platform"
+)
 
 // The scheduler's messages for inter-Pod affinity failures.
 const (
@@ -11,7 +15,17 @@ const (
 
 // The following tests check how the scheduler treats each translated binary affinity field.
 
-func TestBinaryScheduling_RequireWithTag(t *testing.T) {
+// By default, the server denies a Pod whose requirement no node meets, so the scheduler would never see it.
+func TestBinaryScheduling_Requirements(t *testing.T) {
+	useOwnCluster(t, platform.Options{Values: []string{"binaryAffinity.unsatisfiableRequire=Warn"}})
+	t.Run("require_with_tag", checkRequireWithTag)
+	t.Run("require_without_tag", checkRequireWithoutTag)
+	t.Run("other namespaces are ignored", checkIgnoresOtherNamespaces)
+	t.Run("one Pod must have all required tags", checkOnePodMustHaveAllRequiredTags)
+	t.Run("the first Pod of a group is scheduled", checkFirstPodOfGroupIsScheduled)
+}
+
+func checkRequireWithTag(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-with")
 	const web = `{"require_with_tag":["web"]}`
@@ -21,7 +35,7 @@ func TestBinaryScheduling_RequireWithTag(t *testing.T) {
 	s.expectUnschedulable(t, affinityMismatch, testPod{name: "elsewhere", affinity: web, only: s.c})
 }
 
-func TestBinaryScheduling_RequireWithoutTag(t *testing.T) {
+func checkRequireWithoutTag(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-without")
 	const quiet = `{"require_without_tag":["batch","noisy"]}`
@@ -57,7 +71,7 @@ func TestBinaryScheduling_WeightsActAsPreferences(t *testing.T) {
 	s.expectAlwaysOnNode(t, s.a, testPod{affinity: `{"db":1,"noisy":-1000}`})
 }
 
-func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
+func checkIgnoresOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-scope")
 	other := s
@@ -69,7 +83,7 @@ func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
 
 // The following tests check the side effects of using native inter-Pod affinity.
 
-func TestBinaryScheduling_OnePodMustHaveAllRequiredTags(t *testing.T) {
+func checkOnePodMustHaveAllRequiredTags(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-one")
 	const both = `{"require_with_tag":["a","b"]}`
@@ -102,7 +116,7 @@ func TestBinaryScheduling_PreferencesAreNormalized(t *testing.T) {
 	s.expectAlwaysOnNode(t, s.b, testPod{affinity: `{"prefer_with_tag":["cache"]}`})
 }
 
-func TestBinaryScheduling_FirstPodOfGroupIsScheduled(t *testing.T) {
+func checkFirstPodOfGroupIsScheduled(t *testing.T) {
 	t.Parallel()
 	s := newTestbed(t, "bin-first")
 	const group = `{"require_with_tag":["group"]}`

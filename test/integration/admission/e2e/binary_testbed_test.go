@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 )
 
-// testbed is three nodes reserved for one test, and a namespace in audit mode. The webhook denies
-// nothing there, so a test sees how the scheduler treats the translated terms.
+// testbed is three nodes reserved for one test, and a namespace in audit mode. No class is enforced
+// there, so a test sees how the scheduler treats the translated terms.
 type testbed struct{ name, namespace, a, b, c string }
 
 const testbedLabel = "example.org/stage"

@@ -38,7 +38,7 @@ func governedWithClass(t testing.TB, name string) string {
 	return name
 }
 
-// audited creates a namespace in audit mode, where the server denies nothing, and returns its name.
+// audited creates a namespace in audit mode, where the server enforces no class, and returns its name.
 func audited(t testing.TB, name string) string {
 	t.Helper()
 	return createNamespace(t, name, map[string]string{enforce: "audit"})

@@ -134,19 +134,19 @@ spec:
 ---
 apiVersion: v1
 kind: Namespace
-metadata: {name: tenant-root, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}
+metadata: {name: tenant-root, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "false", affinity.cozystack.io/tenant: "true"}}
 ---
 apiVersion: v1
 kind: Namespace
-metadata: {name: tenant-acme, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}
+metadata: {name: tenant-acme, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "false", affinity.cozystack.io/tenant: "true"}}
 ---
 apiVersion: v1
 kind: Namespace
-metadata: {name: tenant-acme-shop, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}
+metadata: {name: tenant-acme-shop, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "false", affinity.cozystack.io/tenant: "true"}}
 ---
 apiVersion: v1
 kind: Namespace
-metadata: {name: tenant-globex, labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/tenant: "true"}}
+metadata: {name: tenant-globex, labels: {affinity.cozystack.io/enforce: warn, affinity.cozystack.io/inject: "false", affinity.cozystack.io/tenant: "true"}}
 ---
 apiVersion: v1
 kind: Namespace

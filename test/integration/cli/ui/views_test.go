@@ -22,7 +22,7 @@ var expectedViews = []struct {
 	{"/", []string{"8 workloads, by the verdict", "5 Allowed 1 Warned 2 Denied", "Deployment analytics/crawler is missing 2 Pods: new Pods would be denied", "Deployment tenant-acme/reports: new Pods would be denied",
 		"gpu reserved 1 node, 1 ready cpu 14/16", "fra1-d cpu 88%", "webhook NotChecked"}},
 	{"/?namespace=analytics", []string{"Overview of analytics", "2 workloads, by the verdict", "1 Allowed 0 Warned 1 Denied", "Allowed classes frankfurt gpu", "Injection yes"}},
-	{"/namespaces", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload would be denied", "tenant-globex warn amsterdam any except gpu reserved for other namespaces no", "without class settings", "sandbox"}},
+	{"/namespaces", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload would be denied", "tenant-globex warn amsterdam any except gpu reserved for other namespaces no", "sandbox standard none any except gpu reserved for other namespaces yes"}},
 	{"/nodes", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
 	{"/nodes?class=amsterdam&sort=cpu", []string{"4 nodes", "amsterdam"}},
 	{"/nodes/fra1-a", []string{"fra1-a", "tenant-acme/postgres", "postgres-5d8f-0", "kubelet is posting ready status", "topology.kubernetes.io/zone"}},

@@ -31,6 +31,7 @@ func TestExamples_FromTenantToScheduledPod(t *testing.T) {
 	t.Parallel()
 	installTenant(t)
 	tenant := release{namespace: tenantNamespace}
+	tenant.setInjection(t, false) // it would hide a class that was not delivered
 	root, err := controlplane.Root()
 	if err != nil {
 		t.Fatal(err)

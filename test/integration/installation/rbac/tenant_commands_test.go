@@ -149,7 +149,7 @@ func TestCommands_WithTenantPermissions(t *testing.T) {
 func createTwoTenants(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	for _, space := range []string{tenantv1.Root, shop, "tenant-" + hidden} {
-		labels := map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}
+		labels := map[string]string{policy.EnforceLabel: "deny", policy.InjectLabel: "false", policy.TenantLabel: "true"}
 		if err := world.ControlPlane.CreateNamespace(t.Context(), space, labels); err != nil {
 			t.Fatal(err)
 		}
