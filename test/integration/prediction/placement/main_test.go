@@ -46,7 +46,8 @@ const (
 )
 
 func setUp(ctx context.Context) error {
-	world, err := platform.Install(ctx, cp, platform.Options{Values: []string{"placementRecords.enabled=true"}})
+	// The chart value would also grant the role, which enableRecords grants only for its test.
+	world, err := platform.Install(ctx, cp, platform.Options{Flags: []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}})
 	if err != nil {
 		return err
 	}
