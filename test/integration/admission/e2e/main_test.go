@@ -40,13 +40,15 @@ func TestMain(m *testing.M) {
 // useOwnCluster replaces the package's cluster until the test ends. The test must not be parallel.
 func useOwnCluster(t *testing.T, options platform.Options) {
 	t.Helper()
-	sharedPlane, sharedEnv := cp, env
-	t.Cleanup(func() { cp, env = sharedPlane, sharedEnv })
+	sharedPlane, sharedEnv, sharedClient := cp, env, webhookClient
+	t.Cleanup(func() { cp, env, webhookClient = sharedPlane, sharedEnv, sharedClient })
 	cp = controlplane.ForTest(t, clusterOptions)
 	objects.Must(t, setUpCluster(t.Context(), options))
 }
 
 func setUpCluster(ctx context.Context, options platform.Options) error {
+	webhookClient = newWebhookClient()
+
 	var err error
 	if env, err = platform.Install(ctx, cp, options); err != nil {
 		return err

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"sync"
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
@@ -19,13 +18,15 @@ import (
 )
 
 // webhookClient calls the server over a single HTTP/2 connection, as the API server does.
-var webhookClient = sync.OnceValue(func() *http.Client {
+var webhookClient *http.Client
+
+func newWebhookClient() *http.Client {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cp.CA().CertPEM())
 	return &http.Client{Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: roots, GetClientCertificate: clientCertificate, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: true,
 	}}
-})
+}
 
 func clientCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	pair, err := cp.CA().IssueClient("test")
@@ -72,7 +73,7 @@ func post(t testing.TB, url string, body []byte) *admissionv1.AdmissionResponse 
 // sendReview is like post but returns an error, so goroutines can call it. A response with a retry
 // delay is an error, because it would block the workers of controllers.
 func sendReview(url string, body []byte) (*admissionv1.AdmissionResponse, error) {
-	answer, err := webhookClient().Post(url, "application/json", bytes.NewReader(body))
+	answer, err := webhookClient.Post(url, "application/json", bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
