@@ -157,8 +157,8 @@ func (c cluster) awaitNodes(t *testing.T, namespace, name string, want ...string
 	})
 }
 
-// checkOutage stops the server, and checks that the cluster does not depend on it. The namespace system must
-// have the node agent "agent".
+// checkOutage stops the server, and checks that the cluster does not depend on it. waitForServer must be off, and
+// the namespace system must have the node agent "agent".
 func (c cluster) checkOutage(t *testing.T) {
 	objects.Must(t, c.ControlPlane.Terminate(platform.Server))
 	c.createNamespace(t, "late", "")
