@@ -88,7 +88,7 @@ func restrictNamespace(t *testing.T, cp *controlplane.ControlPlane, admin user) 
 	task.do(t, "affinityctl classes", 0)
 	task.do(t, "kubectl annotate namespace shop affinity.cozystack.io/allowed-classes=dc1 affinity.cozystack.io/default-class=dc1", 0)
 	admin.waitForStatus(t, 0, "namespaces Warning NotEnforced") // standard mode is no security boundary
-	task.do(t, "affinityctl adopt shop --apply", 0)
+	task.do(t, "affinityctl adopt shop --inject --apply", 0)
 	task.do(t, "kubectl rollout restart deployment web -n shop", 0)
 	waitForNodes(t, admin, "shop", "dc1")
 	if out := strings.Join(strings.Fields(task.do(t, "affinityctl status", 0)), " "); !strings.Contains(out, "shop deny dc1 dc1 yes") {

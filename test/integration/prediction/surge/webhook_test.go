@@ -22,9 +22,9 @@ const governedObjects = `
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: west}, spec: {nodeSelector: {pool: west}}}
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: gpu},
- spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}]}}}
+ spec: {nodeSelector: {pool: gpu}, tolerations: [{key: gpu, operator: Exists}], exclusive: {taints: [{key: gpu, effect: NoSchedule}], namespaces: [shop]}}}
 ---
-{apiVersion: v1, kind: Namespace, metadata: {name: team, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/inject: "true"},
+{apiVersion: v1, kind: Namespace, metadata: {name: team, labels: {affinity.cozystack.io/enforce: deny},
  annotations: {affinity.cozystack.io/default-class: east, affinity.cozystack.io/allowed-classes: "east,west,gpu"}}}
 `
 
@@ -83,7 +83,7 @@ func TestDrain_WithInjection(t *testing.T) {
 
 	t.Log("without injection, the replacement is denied")
 	pod = onlyPod("west-1")
-	program(t, "kubectl", nil, "label", "namespace/team", policy.InjectLabel+"-")
+	program(t, "kubectl", nil, "label", "namespace/team", policy.InjectLabel+"=false")
 	awaitInjection(t, deployment, "")
 	expectForecast(t, "west-1", forecast{verdict: "Nowhere", blocker: "Denied"})
 	evict(t, pod)
