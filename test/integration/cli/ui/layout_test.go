@@ -9,7 +9,6 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
-	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // layoutFaults is a script that lists what is glued, cut or broken on a page.
@@ -68,7 +67,7 @@ func TestEveryView_Layout(t *testing.T) {
 
 	// The rules decide which results the pages have to fit.
 	t.Run("labelled only", func(t *testing.T) {
-		checkLayout(t, startUI(t, platform.WithLabelledOnlyFlags("ui", "--snapshot", file)[1:]...))
+		checkLayout(t, startUI(t, "--snapshot", file, "--platform-all=off", "--platform-inject=false", "--reserved-nodes=off"))
 	})
 	t.Run("default rules", func(t *testing.T) { checkLayout(t, startUI(t, "--snapshot", file)) })
 }
