@@ -78,7 +78,7 @@ func hasDeniedHelper(d *Diagnosis, w *admit.Workload, event *corev1.Event) bool 
 // hasRecovered reports whether a per-node controller has a template that passes, and a Pod that was admitted after the
 // denial. All its Pods come from that template. For any other operator, a later Pod proves nothing about its helpers.
 func hasRecovered(w *admit.Workload, denial *corev1.Event) bool {
-	templatePasses := !slices.ContainsFunc(w.Templates(), (*admit.Item).HasComplaint)
+	templatePasses := len(w.Templates()) > 0 && !slices.ContainsFunc(w.Templates(), (*admit.Item).HasComplaint)
 	// Both times have whole seconds, so a Pod from the second of the denial counts as later.
 	isLater := func(pod *admit.Item) bool { return !pod.Created.Before(denial.LastTimestamp.Time) }
 	return workload.IsPerNodeKind(w.Kind) && templatePasses && slices.ContainsFunc(w.Pods(), isLater)
