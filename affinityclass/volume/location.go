@@ -62,6 +62,9 @@ type Location struct {
 // IsLimited reports whether the volume, or its StorageClass, is known to be available to some nodes only.
 func (l Location) IsLimited() bool { return l.reach.isLimited() }
 
+// LacksClaim reports whether the claim is known not to exist yet.
+func (l Location) LacksClaim() bool { return l.Binding == Unknown && l.InputErr == nil }
+
 // Locate returns the location of a claim's volume. template is the claim that is created with the Pod if none exists,
 // or nil. name is empty for the claim of an ephemeral volume, which is always new.
 func Locate(ctx context.Context, storage Storage, namespace, name string, template *corev1.PersistentVolumeClaim) (Location, error) {

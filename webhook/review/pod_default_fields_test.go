@@ -21,8 +21,10 @@ var schedulingFields = map[string]struct{ asking, neutral []string }{
 	"Resources":      {asking: []string{"resources: {limits: {hugepages-2Mi: 2Mi}}"}, neutral: []string{"resources: {limits: {cpu: 1}}"}},
 	"ResourceClaims": {asking: []string{"resourceClaims: [{resourceClaimTemplateName: gpu}]"}},
 	"Volumes": {
-		asking:  []string{"volumes: [{persistentVolumeClaim: {claimName: data}}]", "volumes: [{awsElasticBlockStore: {}}]"},
-		neutral: []string{"volumes: [{persistentVolumeClaim: {claimName: new}}]", "volumes: [{hostPath: {path: /}}]"},
+		asking: []string{
+			"volumes: [{persistentVolumeClaim: {claimName: data}}]", "volumes: [{persistentVolumeClaim: {claimName: new}}]", "volumes: [{awsElasticBlockStore: {}}]",
+		},
+		neutral: []string{"volumes: [{hostPath: {path: /}}]"},
 	},
 	"NodeName":     {asking: []string{"nodeName: spare"}},
 	"NodeSelector": {asking: []string{"nodeSelector: {zone: a}"}, neutral: []string{"nodeSelector: {kubernetes.io/os: linux}"}},

@@ -122,7 +122,7 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		change   func(*defaultCase)
 		required bool
 	}{
-		"no claim yet":                {required: true},
+		"no claim yet":                {},
 		"volume on every node":        {objects: append(claim("", "volumeName: nfs"), "{kind: PersistentVolume, metadata: {name: nfs}}"), required: true},
 		"local volume inside":         {objects: onHost("data", "general"), required: true},
 		"local volume outside":        {objects: onHost("data", "spare")},
@@ -132,7 +132,7 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		"node chosen inside":          {objects: claim("annotations: {volume.kubernetes.io/selected-node: general}", "storageClassName: immediate"), required: true},
 		"node chosen outside":         {objects: claim("annotations: {volume.kubernetes.io/selected-node: spare}", "")},
 		"the old claim is being deleted": {
-			objects: append(onHost("data", "spare"), claim(`deletionTimestamp: "2026-01-01T00:00:00Z"`, "volumeName: data")...), required: true,
+			objects: append(onHost("data", "general"), claim(`deletionTimestamp: "2026-01-01T00:00:00Z"`, "volumeName: data")...),
 		},
 
 		"static volumes, none yet":          {objects: claim("", static), required: true},
@@ -146,7 +146,7 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		"a reserved volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+"}")}},
 		"a volume that is being bound outside": {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: new}"))},
 		"a released volume":                    {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: old}")), required: true},
-		"a released volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+", uid: old}")}, required: true},
+		"a released volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+", uid: old}")}},
 		"a volume for another namespace":       {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: other, name: data}")), required: true},
 		"a volume for another claim":           {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: shop, name: logs}")), required: true},
 
@@ -201,7 +201,7 @@ func TestDefaultClass_UnreadVolumes(t *testing.T) {
 		"no claims in the input, stored and unknown": {err: volume.ErrNotInInput, stored: true, wantErr: volume.ErrNotInInput},
 
 		"a copy that preferred it precedes its claim": {record: preferredBefore},
-		"a copy that had no default":                  {record: `{"sources":{}}`, required: true},
+		"a copy that had no default":                  {record: `{"sources":{}}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newDefaultCase(t)
