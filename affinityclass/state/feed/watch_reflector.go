@@ -42,6 +42,9 @@ func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 	// the reflector uses it as its store.
 	source := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}, s)
 	options := cache.ReflectorOptions{Logger: &log, Name: "state", Backoff: &relistBackoff}
+	if s.standsForConnection() {
+		options.Backoff = &reconnectBackoff
+	}
 	cache.NewReflectorWithOptions(source, s.kind.New(), s, options).RunWithContext(ctx)
 }
 
@@ -117,6 +120,9 @@ func (s *watchStore) IsWatchListSemanticsUnSupported() bool { return s.mustRelis
 // pages in memory when the API server does not stream lists. For Pods, it reads all pages in one call.
 func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	options = s.beginList(options)
+	if err := s.waitUntilConnected(ctx); err != nil {
+		return nil, err
+	}
 	if s.kind.GroupKind() == state.Pod {
 		return s.listPackedPods(ctx)
 	}
@@ -145,6 +151,9 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 	isList := options.SendInitialEvents != nil
 	if isList {
 		options = s.beginList(options)
+		if err := s.waitUntilConnected(ctx); err != nil {
+			return nil, err
+		}
 	}
 	list, listOptions, err := s.buildListRequest(options)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 )
 
 // startupCheck is a readiness check that keeps passing once it has passed. What could fail it later,
-// such as an API server outage or a newly installed CRD, affects all replicas at once, and a Service
-// without endpoints blocks even the Pods that the caches can decide.
+// such as a newly installed CRD, affects all replicas at once, and a Service without endpoints blocks
+// even the Pods that the caches can decide. Only connection.check can fail later.
 type startupCheck struct {
 	check healthz.Checker
 	log   logr.Logger
