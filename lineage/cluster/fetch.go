@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,6 +66,9 @@ func (r *Reader) readLive(ctx context.Context, requester string, ref lineage.Ref
 	read := r.fetchConfirmingForbidden(ctx, found, ref)
 	if isUnserved(read.err) {
 		read = r.refetch(ctx, requester, found, ref)
+	}
+	if r.mayReadWorkloads && apierrors.IsForbidden(read.err) {
+		read.err = cmp.Or(r.checkRole(ctx, ref.GroupKind), read.err)
 	}
 	read.err = classifyError(ref, read.err)
 	r.cache.add(ref, read)
