@@ -55,7 +55,7 @@ func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.Nam
 		affinities.Owner, affinities.Outage = planner.Owner, planner.PreviousOutage
 		retrier.Recheck, planner.Admitted = planner.Recheck, retrier.RetrySoon
 		go planner.Run(ctx)
-	} else if err := planner.Withdraw(ctx); err != nil {
+	} else if err := planner.Withdraw(ctx, "the leader runs without --wait-for-server"); err != nil {
 		log.Info("could not delete the parameter of waitForServer", "error", err.Error())
 	}
 	go retrier.Run(ctx)

@@ -25,7 +25,11 @@ func withdrawParameter(t *testing.T, world *platform.Platform) {
 	}
 	harness.Eventually(t, get)
 
-	replica := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: platform.Namespace, Name: "replica"}}
+	replica := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: platform.Namespace, Name: "replica", Labels: map[string]string{"pod-template-hash": "old"},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: platform.Server + "-old", UID: "set", Controller: new(true)}},
+		Finalizers:      []string{"example.org/keep"}, // the ReplicaSet does not exist
+	}}
 	replica.Spec.Containers = []corev1.Container{{Name: platform.Server, Image: "server"}}
 	objects.Must(t, world.Client.Create(t.Context(), replica))
 	harness.Holds(t, "the leader has withdrawn the parameter", func() bool { return apierrors.IsNotFound(get()) })
