@@ -18,8 +18,8 @@ func IsHostPod(spec *corev1.PodSpec) bool {
 // NodeAgentAnnotation has the value "false" on the Pod template of a DaemonSet that is no node agent, although it has
 // hostNetwork or a hostPath volume.
 //
-// The server adds it if the writer of the template has no cluster-wide permission. Only a user with that permission can
-// remove it. See docs/concepts.md#node-agents.
+// The server adds it if a user without cluster-wide permissions creates the DaemonSet or gives it that access. Only a user
+// with those permissions can remove it. See docs/concepts.md#node-agents.
 //
 // Type: annotation. On: the template of a DaemonSet, and its Pods. Set by: server.
 //

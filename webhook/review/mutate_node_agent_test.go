@@ -68,27 +68,32 @@ func TestNodeAgent_OtherDaemonSetsAreNotAnnotated(t *testing.T) {
 
 func TestNodeAgent_TeamEditsAnAdminsAgent(t *testing.T) {
 	for name, tt := range map[string]struct {
-		edit  func(*daemonSetCase)
-		stays bool
+		edit        func(*daemonSetCase)
+		changesPods bool
 	}{
-		"an unchanged sync": {func(*daemonSetCase) {}, true},
-		"a restart":         {func(c *daemonSetCase) { c.manifest.Spec.Template.Annotations = map[string]string{"restartedAt": "now"} }, true},
-		"another image":     {func(c *daemonSetCase) { c.manifest.Spec.Template.Spec.Containers[0].Image = "other" }, false},
-		"a class":           {func(c *daemonSetCase) { c.with("named") }, false},
-		"a selector":        {func(c *daemonSetCase) { c.with("selects=a") }, false},
+		"an unchanged sync": {func(*daemonSetCase) {}, false},
+		"a restart":         {func(c *daemonSetCase) { c.manifest.Spec.Template.Annotations = map[string]string{"restartedAt": "now"} }, false},
+		"another image":     {func(c *daemonSetCase) { c.manifest.Spec.Template.Spec.Containers[0].Image = "other" }, true},
+		"a class":           {func(c *daemonSetCase) { c.with("named") }, true},
+		"a selector":        {func(c *daemonSetCase) { c.with("selects=a") }, true},
 		"a toleration that its own record lists": {func(c *daemonSetCase) {
 			template := &c.manifest.Spec.Template
 			template.Spec.Tolerations = append(template.Spec.Tolerations, corev1.Toleration{Key: "r", Operator: corev1.TolerationOpExists})
 			template.Annotations = map[string]string{affinityclass.InjectedAnnotation: `{"tolerations":[{"key":"r","operator":"Exists"}]}`}
-		}, false},
+		}, true},
 	} {
-		t.Run(name, func(t *testing.T) {
-			c := newDaemonSetCase(t).with("standard agent admin")
-			c.sync()
-			tt.edit(c.with("team"))
-			c.sync()
-			c.wantNodeAgent("after the edit", tt.stays)
-		})
+		// The server checks the Pods of a node agent in deny mode, unless only a chart value selects that mode.
+		for namespace, checksEdits := range map[string]bool{
+			"standard": false, "standard restricted": false, "deny restricted": false, "deny unlabelled": false, "deny unlabelled restricted": true,
+		} {
+			t.Run(name+", "+namespace, func(t *testing.T) {
+				c := newDaemonSetCase(t).with(namespace + " agent admin")
+				c.sync()
+				tt.edit(c.with("team"))
+				c.sync()
+				c.wantNodeAgent("after the edit", !checksEdits || !tt.changesPods)
+			})
+		}
 	}
 }
 

@@ -68,9 +68,35 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 		c.awaitNodes(t, "guest", "render", "gpu")
 	})
 
-	t.Run("a team that edits an admin's agent takes it off the reserved nodes", func(t *testing.T) {
-		c.expect(t, 0, "it is no node agent.* off 1 of its 3 nodes", "", "kubectl set image -n guest daemonset/logs c=other"+asDev)
-		c.awaitNodes(t, "guest", "logs", "general", "spare")
+	t.Run("status and why lead back from the annotation", func(t *testing.T) {
+		const note = "DaemonSet guest/own misses the reserved nodes of class gpu.*node-agent=false.*kubectl edit"
+		c.await(t, 0, note, "", "affinityctl status")
+		c.expect(t, 0, note, "", "affinityctl why -n guest daemonset/own")
+
+		c.expect(t, 0, "it is no node agent", agent("sensor"), create+asDev)
+		c.expect(t, 0, "patched", "", removeAnnotation("sensor"))
+		c.awaitNodes(t, "guest", "sensor", "general", "gpu", "spare")
+	})
+
+	t.Run("a team's edit keeps an agent on the reserved nodes", func(t *testing.T) {
+		const printsAnnotations = " -o jsonpath=<{.spec.template.metadata.annotations}>"
+		c.expect(t, 0, "^<>$", "", "kubectl set image -n guest daemonset/device c=other"+asDev+printsAnnotations)
+		c.expect(t, 0, "^<>$", strings.Replace(agent("sensor"), "image: i", "image: other", 1), "kubectl replace -f -"+asDev+printsAnnotations)
+		for _, name := range []string{"device", "sensor"} {
+			c.await(t, 0, "^other other other$", "", "kubectl get pods -n guest -l app="+name+" -o jsonpath={.items[*].spec.containers[0].image}")
+			c.awaitNodes(t, "guest", name, "general", "gpu", "spare")
+		}
+	})
+
+	t.Run("a restricted namespace in deny mode stays a boundary", func(t *testing.T) {
+		c.createNamespace(t, "tenant", "labels: {affinity.cozystack.io/enforce: deny}, annotations: {affinity.cozystack.io/allowed-classes: spare}")
+		c.expect(t, 0, "created", "", "kubectl create rolebinding dev -n tenant --clusterrole=writer --user=dev")
+		c.expect(t, 0, "created", workload("DaemonSet", "tenant", "logs", hostPath+"nodeSelector: {pool: spare}"), create)
+		c.awaitNodes(t, "tenant", "logs", "spare")
+
+		c.await(t, 0, "replaced", workload("DaemonSet", "tenant", "logs", hostPath+selectsGPU), "kubectl replace -f -"+asDev)
+		c.await(t, 0, "denied the request", "", "kubectl events -n tenant --for daemonset/logs")
+		c.awaitNodes(t, "tenant", "logs")
 	})
 
 	t.Run("a forged record removes no selector", func(t *testing.T) {
@@ -83,13 +109,24 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 		for _, manifest := range []string{agent("new"), strings.ReplaceAll(forged, "forged", "new")} {
 			c.expect(t, 1, guardRejects, manifest, dryRun+asDev)
 		}
-		c.expect(t, 1, guardRejects, "", "kubectl set image -n guest daemonset/network c=other"+asDev)
 		c.expect(t, 1, guardRejects, agent("own"), "kubectl replace -f -"+asDev)
 		c.expect(t, 1, guardRejects, "", removeAnnotation("own")+asDev)
 
 		c.expect(t, 0, "created", workload("DaemonSet", "guest", "plain", ""), dryRun+asDev)
+		c.expect(t, 0, "image updated", "", "kubectl set image -n guest daemonset/network c=other"+asDev)
 		c.expect(t, 0, "labeled", "", "kubectl label -n guest daemonset/network edited=true"+asDev)
 		c.expect(t, 0, "created", agent("new"), create)
 		c.awaitNodes(t, "guest", "new", "general", "gpu", "spare")
+	})
+
+	t.Run("so does an outage if a value selects deny mode", func(t *testing.T) {
+		configurations, err := platform.Rendered(t.Context(), []string{"platformNamespaces.mode=deny"}, "webhook/*")
+		objects.Must(t, err)
+		objects.Must(t, c.Point(t.Context(), c.URL, configurations...))
+
+		c.await(t, 1, guardRejects, "", "kubectl set image -n guest daemonset/network c=third --dry-run=server"+asDev)
+		c.expect(t, 1, guardRejects, agent("another"), dryRun+asDev)
+		c.expect(t, 0, "created", agent("another"), dryRun)
+		c.expect(t, 0, "created", workload("DaemonSet", "guest", "plain", ""), dryRun+asDev)
 	})
 }
