@@ -3,6 +3,10 @@ package webhook
 import (
 	"context"
 	"net/http"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -59,14 +63,21 @@ func actionAfterFailedRead(ctx context.Context, config *Config, mode review.Mode
 	if mode == policy.Warn {
 		mode, isModeKnown = config.Reviewer.CachedMode(ctx, req.Namespace)
 	}
-	_, mayBeRestored := pod.Metadata.Labels[affinityclass.RestoreLabel]
 	switch {
 	case isModeKnown && mode != policy.Standard:
 		return failOpen
-	case !isModeKnown || mayBeRestored: // the API server knows the namespace's labels, and whether an admin sent the Pod
+	case !isModeKnown || mayBeFromVelero(pod): // the API server knows the namespace's labels, and whether an admin sent the Pod
 		return deferToCluster
 	}
 	return failClosed
+}
+
+// mayBeFromVelero reports whether a Pod has a sign by which the chart's template isFromVelero knows the Pods of Velero.
+func mayBeFromVelero(pod *review.Pod) bool {
+	_, isRestored := pod.Metadata.Labels[affinityclass.RestoreLabel]
+	return isRestored || slices.ContainsFunc(pod.Metadata.OwnerReferences, func(owner metav1.OwnerReference) bool {
+		return strings.HasPrefix(owner.APIVersion, "velero.io/")
+	})
 }
 
 // denyForFailedRead turns a verdict that admits a Pod despite a failed read into a denial.

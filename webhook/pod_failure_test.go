@@ -98,12 +98,13 @@ func TestValidatePod_FailedReadRejectsAMarkedPod(t *testing.T) {
 		labelled = podWithEdit(func(p *corev1.Pod) {
 			p.Annotations, p.Labels = nil, map[string]string{"webhook." + review.MarkAnnotation: "true"}
 		})
-		gated    = podWithEdit(func(p *corev1.Pod) { p.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "queue"}} })
-		restored = podWithEdit(func(p *corev1.Pod) { p.Labels = map[string]string{affinityclass.RestoreLabel: "r"} })
-		plain    = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences = nil })
-		pinned   = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec.NodeName = nil, "unread" })
-		intruder = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec = nil, forReservedNodes() })
-		standard = fixed.Policies{Policy: shopIn(policy.Standard)}
+		gated        = podWithEdit(func(p *corev1.Pod) { p.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "queue"}} })
+		copiesVolume = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences[0].APIVersion = "velero.io/v1" })
+		restored     = podWithEdit(func(p *corev1.Pod) { p.Labels = map[string]string{affinityclass.RestoreLabel: "r"} })
+		plain        = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences = nil })
+		pinned       = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec.NodeName = nil, "unread" })
+		intruder     = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec = nil, forReservedNodes() })
+		standard     = fixed.Policies{Policy: shopIn(policy.Standard)}
 	)
 
 	for name, tt := range map[string]struct {
@@ -122,6 +123,7 @@ func TestValidatePod_FailedReadRejectsAMarkedPod(t *testing.T) {
 		"a reservation is not confirmed": {pod: intruder, policies: failingLiveReads{standard}, want: "503"},
 
 		"the mode is not known": {pod: plain, policies: unreadablePolicy{}, want: isDeferred},
+		"it may copy a volume":  {pod: copiesVolume, policies: standard, want: isDeferred},
 		"it may be restored":    {pod: restored, policies: standard, want: isDeferred},
 
 		"no read fails":          {pod: plain, policies: standard, want: isAdmitted},

@@ -70,7 +70,7 @@ spec:
         object.spec.?hostNetwork.orValue(false) ||
         object.spec.?priorityClassName.orValue('') in ['system-cluster-critical', 'system-node-critical']
         || object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet') && ((object.spec.?hostNetwork.orValue(false) || object.spec.?volumes.orValue([]).exists(v, has(v.hostPath))) && object.?metadata.?annotations[?'affinity.cozystack.io/node-agent'].orValue('') != 'false')
-        || 'system:nodes' in request.userInfo.?groups.orValue([])
+        || 'system:nodes' in request.userInfo.?groups.orValue([]) || request.namespace == 'cattle-system'
     - name: exempt
       expression: >-
         dyn(params.status).?exemptions.orValue([]).map(e, e.spec).exists(e,

@@ -35,6 +35,10 @@ func TestWait_OutageMisplacesNoPod(t *testing.T) {
 	c.expect(t, 0, `{"apps.cozystack.io/affinity-class":"general"}$`, pod("guest", "p", ""), dryRun+" -o jsonpath={.metadata.labels}")
 	c.expect(t, 0, `"waitingNamespaces": \[[^]]* "guest",[^]]* "orders", "shop", "storage" \]`, "", "affinityctl status -o json")
 
+	c.createNamespace(t, "cattle-system", "")
+	c.await(t, 0, "pool=<general>", pod("cattle-system", "p", ""), selector)
+	c.await(t, 0, "Pods get no class in cattle-system", "", "affinityctl status")
+
 	c.createNamespace(t, "lenient", "labels: {affinity.cozystack.io/enforce: warn}")
 	c.expect(t, 0, "created", namingClass("gpu", pod("orders", "train", "")), create)
 	c.expect(t, 0, "created", namingClass("spare", `{apiVersion: batch/v1, kind: CronJob, metadata: {namespace: guest, name: report}, spec: {schedule: "0 0 1 1 *",
@@ -61,6 +65,7 @@ jobTemplate: {spec: {template: {metadata: {labels: {app: report}}, spec: {`+oneO
 		c.expect(t, 0, "labeled", "", "kubectl label -n guest pod pending owner=me")
 	})
 	t.Run("restored Pods", c.checkRestoresAreAdmitted)
+	t.Run("changes of values", c.checkChangesOfValues)
 	t.Run("forced applies", func(t *testing.T) { c.checkAppliesDeleteNothing(t, applied) })
 	t.Run("workloads start in their class afterwards", c.checkWorkloadsRecover)
 
@@ -120,6 +125,7 @@ func (c cluster) checkNewPodsWait(t *testing.T) {
 	for _, admitted := range []string{
 		ownedBy("apps/v1", "DaemonSet", pod("shop", "p", hostPath+toleratesAll)), ownedBy("apps/v1", "DaemonSet", pod("shop", "p", "hostNetwork: true")),
 		pod("shop", "p", "priorityClassName: system-cluster-critical"), pod("lenient", "p", ""),
+		ownedBy("apps/v1", "ReplicaSet", pod("cattle-system", "p", "")),
 	} {
 		c.expect(t, 0, "created", admitted, dryRun)
 	}
@@ -169,6 +175,14 @@ func (c cluster) checkRestoresAreAdmitted(t *testing.T) {
 		c.expect(t, 0, "created", restoredPod("storage", "db", annotations, withClaim), dryRun)
 		c.expect(t, 1, rejection, restoredPod("storage", "db", annotations, withClaim), dryRun+asDeveloper)
 	}
+
+	// Velero copies each volume in a Pod of its own. An operator's Pod may have a copy of the label.
+	for version, kind := range map[string]string{"v1": "PodVolumeRestore", "v2alpha1": "DataUpload"} {
+		mover := ownedBy("velero.io/"+version, kind, pod("storage", "mover", hostPath+"nodeName: gpu"))
+		c.expect(t, 0, "created", mover, dryRun)
+		c.expect(t, 1, waits, mover, dryRun+asDeveloper)
+	}
+	c.expect(t, 1, waits, ownedBy("example.org/v1", "Database", restoredPod("storage", "db", "", withClaim)), dryRun)
 }
 
 // appliedObject is an injected object whose manifest lacks the injection.

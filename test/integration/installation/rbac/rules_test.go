@@ -33,7 +33,7 @@ func TestRoles_GrantExactlyTheRequiredPermissions(t *testing.T) {
 	}
 
 	// This rule is the switch of waitForServer. It permits no request, so requirements does not list it.
-	wanted = append(wanted, permission{"use", "namespaceaffinities.cozystack.io", "wait-for-server-d8ea735e7e"})
+	wanted = append(wanted, permission{"use", "namespaceaffinities.cozystack.io", ""})
 	for _, requirement := range requirements {
 		if requirement.resource != owners {
 			wanted = append(wanted, requirement.permission)
