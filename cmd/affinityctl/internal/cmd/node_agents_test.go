@@ -38,11 +38,7 @@ func agentDaemonSet(metadata, annotations, spec string) string {
 func TestNodeAgent_ReportsSayWhenItsWriterMatters(t *testing.T) {
 	t.Parallel()
 	const everywhere = "hostNetwork: true, tolerations: [{operator: Exists}]"
-	published := clitest.DefaultInstallationSettings()
-	published.ChecksNodeAgents = false
-	beforeUpgrade := agentCluster + "---\n" + clitest.SettingsConfigMap(t, published) + "\n"
-	published.ChecksNodeAgents = true
-	afterUpgrade := agentCluster + "---\n" + clitest.SettingsConfigMap(t, published) + "\n"
+	cluster := agentCluster + "---\n" + clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings()) + "\n"
 
 	for name, tt := range map[string]struct {
 		namespace, annotations, spec string
@@ -60,7 +56,7 @@ func TestNodeAgent_ReportsSayWhenItsWriterMatters(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			manifest, snapshot := agentDaemonSet("namespace: "+tt.namespace, tt.annotations, tt.spec), clitest.WriteFile(t, afterUpgrade)
+			manifest, snapshot := agentDaemonSet("namespace: "+tt.namespace, tt.annotations, tt.spec), clitest.WriteFile(t, cluster)
 			for _, args := range [][]string{
 				{"impact", "--snapshot", snapshot},
 				{"why", "--snapshot", snapshot},
@@ -73,11 +69,58 @@ func TestNodeAgent_ReportsSayWhenItsWriterMatters(t *testing.T) {
 				}
 			}
 
-			stored := agentDaemonSet("uid: logs, namespace: "+tt.namespace, tt.annotations, tt.spec)
-			for cluster, want := range map[string]bool{beforeUpgrade: tt.matters, afterUpgrade: false} {
-				_, stdout, _ := clitest.Invoke(t, cluster+stored, "status", "--snapshot", "-")
-				if strings.Contains(stdout, "/logs is a node agent") != want {
-					t.Errorf("want status to list it: %t\n%s", want, stdout)
+			// Anyone may edit a stored node agent.
+			snapshot = clitest.WriteFile(t, cluster+agentDaemonSet("uid: logs, namespace: "+tt.namespace, tt.annotations, tt.spec))
+			for _, command := range []string{"impact", "why"} {
+				_, stdout, stderr := clitest.Invoke(t, strings.Replace(manifest, "image: logs", "image: newer", 1), command, "--snapshot", snapshot, "-f", "-")
+				if strings.Contains(strings.Join(strings.Fields(stdout+stderr), " "), evaluate.WriterCaveat) {
+					t.Errorf("%s: an edit has the caveat:\n%s%s", command, stdout, stderr)
+				}
+			}
+		})
+	}
+}
+
+func TestNodeAgent_ReportsNameTheAnnotationThatCostsReservedNodes(t *testing.T) {
+	t.Parallel()
+	const (
+		annotated  = `affinity.cozystack.io/node-agent: "false"`
+		everywhere = "hostNetwork: true, tolerations: [{operator: Exists}]"
+		operator   = "---\n{apiVersion: example.org/v1, kind: Monitor, metadata: {name: main, namespace: guest, uid: main}}\n"
+		owned      = ", ownerReferences: [{apiVersion: example.org/v1, kind: Monitor, name: main, uid: main, controller: true}]"
+		strict     = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: strict, labels: {affinity.cozystack.io/enforce: deny}}}\n"
+		exemption  = `---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: agents},
+  spec: {usernames: ["system:serviceaccount:kube-system:daemon-set-controller"], namespaces: [guest]}}
+`
+	)
+	cluster := agentCluster + "---\n" + clitest.SettingsConfigMap(t, clitest.DefaultInstallationSettings()) + "\n"
+
+	for name, tt := range map[string]struct {
+		namespace, metadata, annotations, spec, others string
+		isNoted                                        bool
+	}{
+		"it tolerates reserved nodes":    {"guest", "", annotated, everywhere, "", true},
+		"it selects reserved nodes":      {"guest", "", annotated, everywhere + ", nodeSelector: {pool: gpu}", "", true},
+		"it belongs to an operator":      {"guest", owned, annotated, everywhere, operator, true},
+		"it is a node agent":             {"guest", "", "", everywhere, "", false},
+		"it has no toleration":           {"guest", "", annotated, "hostNetwork: true", "", false},
+		"it has no host access any more": {"guest", "", annotated, "tolerations: [{operator: Exists}]", "", false},
+		"it selects another pool":        {"guest", "", annotated, everywhere + ", nodeSelector: {pool: open}", "", false},
+		"it names another pool":          {"guest", "", annotated + ", affinity.cozystack.io/class: open", everywhere, "", false},
+		"it is exempt":                   {"guest", "", annotated, everywhere, exemption, false},
+		"its namespace has the grant":    {"owner", "", annotated, everywhere, "", false},
+		"a node agent would be denied":   {"strict", "", annotated, everywhere, strict, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			snapshot := cluster + tt.others + agentDaemonSet("uid: logs, namespace: "+tt.namespace+tt.metadata, tt.annotations, tt.spec)
+			for _, args := range [][]string{{"status"}, {"why", "-n", tt.namespace, "daemonset/logs"}} {
+				_, stdout, stderr := clitest.Invoke(t, snapshot, append(args, "--snapshot", "-")...)
+				text := strings.Join(strings.Fields(stdout), " ")
+				isNoted := strings.Contains(text, "/logs misses the reserved nodes of class gpu") && strings.Contains(text, "remove that annotation")
+				if isNoted != tt.isNoted || stdout == "" {
+					t.Errorf("%s: want the note: %t\n%s%s", args[0], tt.isNoted, stdout, stderr)
 				}
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -32,6 +33,7 @@ type Outcome int
 const (
 	Answered      Outcome = iota // the server denied the Pod, as a healthy one does
 	Unreachable                  // the API server could not call it
+	TokenRejected                // it failed the call, because its own token is not valid
 	NotCalled                    // the Pod was admitted
 	Forbidden                    // the user may not create Pods
 	DeniedByOther                // another webhook or admission policy denied the Pod
@@ -74,6 +76,8 @@ func outcomeOf(err error) Outcome {
 	switch {
 	case strings.Contains(text, WebhookSuffix+`" denied the request`):
 		return Answered
+	case callFailed && strings.Contains(text, settings.TokenRejected):
+		return TokenRejected
 	case callFailed, deniedAsUnseen:
 		return Unreachable
 	case apierrors.IsForbidden(err) && strings.Contains(text, "cannot create resource"):
@@ -90,3 +94,9 @@ var failedCallPrefix = regexp.MustCompile(`^.*failed to call webhook: (Post "[^"
 
 // Cause shortens the error of an Unreachable probe.
 func Cause(err error) string { return failedCallPrefix.ReplaceAllString(err.Error(), "") }
+
+// DescribeLostRole explains the outage of a server for which LacksOwnerRole is true. A probe has no owner, so it does not
+// show that outage.
+func DescribeLostRole(server *settings.Settings) string {
+	return "the server may not read the owners of any Pod, because ClusterRole " + server.OwnerKindsRole + " is empty or not bound"
+}

@@ -37,6 +37,16 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 	return newAdvice(problem, exclude, withDaemonExemption(it, permit))
 }
 
+// OfOrdinaryAgent explains a DaemonSet that misses the nodes of exclusive classes, because it is annotated as no node agent.
+// The problem follows the name of the DaemonSet. The way back has no command, because a tenant may have written the template.
+func OfOrdinaryAgent(classes []string) Advice {
+	return newAdvice(
+		fmt.Sprintf("misses the reserved nodes of class %s, because its template has the annotation %s=false",
+			bounded.JoinTruncated(classes, MaxNames, len(classes)), affinityclass.NodeAgentAnnotation),
+		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "check whether it needs those nodes"},
+		fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "if you trust its template on them, remove that annotation with kubectl edit, which restarts its Pods"})
+}
+
 // OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.
 func OfLostDelivery(class string) Advice {
 	return newAdvice(

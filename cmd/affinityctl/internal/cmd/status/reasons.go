@@ -17,9 +17,9 @@ const (
 	// reasonReleaseWithoutClass means that a release has no class, although its Tenant has a default.
 	reasonReleaseWithoutClass = "ReleaseWithoutClass"
 
-	// reasonNodeAgentWriter means that the server is of 0.16.0. After the upgrade, the nodes of this node agent depend
-	// on who writes it. See docs/reference/rules.md#who-may-write-a-node-agent.
-	reasonNodeAgentWriter = "NodeAgentWriter"
+	// reasonNoNodeAgent means that a DaemonSet misses reserved nodes, because it is annotated as no node agent. See
+	// docs/reference/rules.md#who-may-write-a-node-agent.
+	reasonNoNodeAgent = "NoNodeAgent"
 
 	// reasonPolicyMissing means that an outage would admit any Pod, because an admission policy of the chart is not bound.
 	reasonPolicyMissing = "PolicyMissing"
@@ -49,6 +49,9 @@ const (
 	reasonSettingsUnread       = "SettingsUnread"
 	reasonServerDown           = "ServerDown"
 	reasonServerDegraded       = "ServerDegraded"
+	reasonReplicasOnOneNode    = "ReplicasOnOneNode"
+	reasonTokenRejected        = "TokenRejected"
+	reasonOwnerRoleMissing     = "OwnerRoleMissing"
 	reasonCertificateExpired   = "CertificateExpired"
 	reasonCertificateExpiring  = "CertificateExpiring"
 	reasonWebhookNotConfigured = "WebhookNotConfigured"

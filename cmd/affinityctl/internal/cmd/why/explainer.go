@@ -14,11 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/lineage"
@@ -31,7 +33,8 @@ import (
 type explainer struct {
 	ctx       context.Context
 	inventory *source.Inventory
-	loaded    map[string]bool // by namespace
+	loaded    map[string]bool     // by namespace
+	subject   describe.ObjectName // the existing object that the user has asked about, if any
 	// assumesGoverned is true if the verdicts count even in a namespace that is not governed.
 	assumesGoverned bool
 }
@@ -127,6 +130,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if err != nil {
 		return err
 	}
+	e.subject = describe.NameOf(found.Object)
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
@@ -156,6 +160,20 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 		}
 	}
 	return nil
+}
+
+// noteOrdinaryAgents adds a note for each explained DaemonSet that misses reserved nodes, because it is annotated as no
+// node agent. Call it when the report has all its items.
+func (e *explainer) noteOrdinaryAgents(report *Report) {
+	isExplained := func(object inventory.Object) bool {
+		name := describe.ObjectName{Group: inventory.KeyOf(object).Group, Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
+		return name == e.subject || slices.ContainsFunc(report.Items, func(item Item) bool { return item.Object == name })
+	}
+	for _, agent := range e.inventory.OrdinaryAgents(e.ctx, e.inventory.Evaluator) {
+		if slices.ContainsFunc(agent.Related, isExplained) {
+			report.Notes = append(report.Notes, conclusion.Name(agent.Object)+" "+advise.Sentence(agent.Advice))
+		}
+	}
 }
 
 // addItems scans one object, and adds an item for each of its Pods or Pod templates.

@@ -35,8 +35,11 @@ func (e *explainer) findOutage() *advise.Advice {
 		isGoverned = true
 		switch outcome, err := probe.Send(e.ctx, writer, name); outcome {
 		case probe.Answered:
+			if server := e.inventory.Settings(); server != nil && server.LacksOwnerRole() {
+				return newOutage(probe.DescribeLostRole(server))
+			}
 			return nil
-		case probe.Unreachable:
+		case probe.Unreachable, probe.TokenRejected:
 			return newOutage(probe.Cause(err))
 		}
 	}

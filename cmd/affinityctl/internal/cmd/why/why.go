@@ -45,6 +45,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 
+	e.noteOrdinaryAgents(report)
 	if unread := e.inventory.UnreadNeighbours; unread != nil {
 		report.Notes = append(report.Notes, "the workloads of other namespaces may need the same nodes, and were not read: "+unread.Error())
 	}
