@@ -2,6 +2,8 @@ module github.com/cozystack/affinityclass/cmd/release
 
 go 1.26.0
 
+toolchain go1.26.12
+
 require (
 	github.com/CycloneDX/cyclonedx-go v0.12.0
 	github.com/cpuguy83/go-md2man/v2 v2.0.7

@@ -2,6 +2,8 @@ module github.com/cozystack/affinityclass/test/tools/devtools
 
 go 1.26.0
 
+toolchain go1.26.12
+
 tool (
 	github.com/rhysd/actionlint/cmd/actionlint
 	github.com/yannh/kubeconform/cmd/kubeconform
