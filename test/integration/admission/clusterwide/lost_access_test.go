@@ -31,7 +31,7 @@ func (c cluster) checkLostRole(t *testing.T) {
 	c.expect(t, 0, "created", namingClass("spare", workload("Deployment", "guest", "named", "")), create)
 	c.await(t, 0, waits, "", "kubectl get events -n guest --field-selector=reason=FailedCreate")
 	c.awaitNodes(t, "guest", "named")
-	c.expect(t, 1, waits, ownedBy("v1", "Service", pod("guest", "p", "")), dryRun)
+	c.expect(t, 1, waits, ownedBy("networking.k8s.io/v1", "Ingress", pod("guest", "p", "")), dryRun)
 	c.expect(t, 0, "pool=<general>", pod("guest", "p", ""), selector)
 
 	const cause = "affinity-webhook-owner-kinds is empty or not bound"

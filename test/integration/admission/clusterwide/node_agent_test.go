@@ -70,7 +70,7 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 
 	t.Run("status and why lead back from the annotation", func(t *testing.T) {
 		const note = "DaemonSet guest/own misses the reserved nodes of class gpu.*node-agent=false.*kubectl edit"
-		c.await(t, 0, note, "", "affinityctl status")
+		c.await(t, 0, note, "", "affinityctl status -n guest")
 		c.expect(t, 0, note, "", "affinityctl why -n guest daemonset/own")
 
 		c.expect(t, 0, "it is no node agent", agent("sensor"), create+asDev)
