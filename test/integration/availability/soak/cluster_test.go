@@ -27,6 +27,7 @@ type replica struct {
 	name            string
 	url             *url.URL
 	probes, metrics string
+	relay           *relay
 }
 
 func startCluster(t *testing.T, seed uint64) *cluster {
@@ -47,8 +48,8 @@ func startCluster(t *testing.T, seed uint64) *cluster {
 	objects.Must(t, cp.Restart(t.Context(), platform.Server))
 	process, err := installed.Process(t.Context(), platform.Server+"-2", options)
 	objects.Must(t, err)
-	objects.Must(t, cp.Run(t.Context(), process))
 	c.replicas = append(c.replicas, newReplica(t, process.Name, installed))
+	objects.Must(t, cp.Run(t.Context(), process))
 
 	c.service = startService(t, cp.CA(), c.replicas, seed)
 	webhooks, err := options.Render(t.Context(), "webhook/*")
@@ -57,18 +58,24 @@ func startCluster(t *testing.T, seed uint64) *cluster {
 	return c
 }
 
-// newReplica returns the replica that the platform has defined last.
+// newReplica returns the replica that the platform has defined last. Its process uses the relay from its next start.
 func newReplica(t *testing.T, name string, p *platform.Platform) *replica {
 	t.Helper()
 	address, err := url.Parse(p.URL)
 	objects.Must(t, err)
-	return &replica{name: name, url: address, probes: p.Probes, metrics: p.Metrics}
+	return &replica{name: name, url: address, probes: p.Probes, metrics: p.Metrics, relay: startRelay(t, p.ControlPlane, name)}
 }
 
 func (r *replica) waitUntilReady(t *testing.T) {
 	t.Helper()
 	check := controlplane.HTTPReady(r.probes+"/readyz", nil)
 	harness.Eventually(t, func() error { return check(t.Context()) })
+}
+
+func (r *replica) waitUntilUnready(t *testing.T) {
+	t.Helper()
+	check := controlplane.HTTPReady(r.probes+"/readyz", nil)
+	harness.Holds(t, "the replica "+r.name+" fails its readiness probe", func() bool { return check(t.Context()) != nil })
 }
 
 // create creates the objects. It retries, because a starved machine can make a healthy webhook time out.

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/cozystack/affinityclass/test/framework/controlplane"
 	"github.com/cozystack/affinityclass/test/framework/harness"
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
+	"github.com/cozystack/affinityclass/test/framework/platform"
 )
 
 // fault is one way to break the cluster. cause returns after it has ended the fault.
@@ -22,17 +25,21 @@ var faults = []fault{
 	{"a replica hangs", (*soak).pauseReplica},
 	{"a replica fails the mutating calls", func(s *soak) { s.failCalls(mutating) }},
 	{"a replica fails the validating calls", func(s *soak) { s.failCalls(validating) }},
+	{"a replica loses the API server", (*soak).cutOffReplica},
 	{"both replicas are down", (*soak).causeOutage},
+	{"a chart value changes while both replicas are down", (*soak).changeValueDuringOutage},
 	{"the API server restarts", (*soak).restartBesideReplicas},
 	{"the API server restarts while both replicas are down", (*soak).restartDuringOutage},
 }
 
 func (s *soak) drawReplica() *replica { return s.replicas[s.random.IntN(len(s.replicas))] }
 
+func (s *soak) otherReplica(r *replica) *replica { return s.replicas[1-slices.Index(s.replicas, r)] }
+
 func (s *soak) killReplica() {
 	victim := s.drawReplica()
 	if victim == s.survivor {
-		victim = s.replicas[1-slices.Index(s.replicas, victim)]
+		victim = s.otherReplica(victim)
 	}
 
 	objects.Must(s.t, s.ControlPlane.Kill(victim.name))
@@ -59,10 +66,85 @@ func (s *soak) failCalls(calls callSet) {
 	s.service.restore(victim)
 }
 
+// cutOffReplica shows that a replica which cannot reach the API server acts like a dead one, although the API server can
+// still call it.
+func (s *soak) cutOffReplica() {
+	victim := s.drawReplica()
+	healthy := s.otherReplica(victim)
+	defer s.service.unpin()
+
+	// Until the replica is unready, it answers from its caches, which lack the new workloads.
+	reconnect := s.disconnect(victim)
+	s.workloads.addGeneration(s.t)
+	victim.waitUntilUnready(s.t)
+
+	// The restriction is added only now, because the replica may miss a change until it is unready.
+	s.service.pin(healthy)
+	s.allowClasses(s.t, dc1)
+	s.waitForDC2Pod(s.t, denied)
+
+	// Every call to the replica fails.
+	s.service.pin(victim)
+	s.waitForDC2Pod(s.t, waitsForServer, admitted, denied)
+	s.workloads.addGeneration(s.t)
+	s.holdFault(everyCall)
+
+	// A real Service sends the new connections to the ready replica, which is enough for all workloads.
+	s.service.pin(healthy)
+	s.workloads.waitUntilComplete(s.t)
+
+	// The first verdict of the replica follows the restriction, and the replica sees later changes too.
+	s.service.pin(victim)
+	reconnect()
+	s.waitForDC2Pod(s.t, denied, admitted)
+	s.allowClasses(s.t, dc1, dc2)
+	s.waitForDC2Pod(s.t, admitted)
+}
+
+// disconnect refuses or holds the connections of a replica to the API server. The first round always refuses them, so
+// that it fits in the core tests: a replica notices a held connection only when an HTTP/2 ping times out.
+func (s *soak) disconnect(r *replica) (reconnect func()) {
+	if s.round > 0 && s.random.IntN(2) == 0 {
+		s.t.Logf("holding the connections of %s", r.name)
+		r.relay.pause.Lock()
+		return r.relay.pause.Unlock
+	}
+	s.t.Logf("refusing the connections of %s", r.name)
+	r.relay.refuse()
+	return func() { r.relay.listen(s.t) }
+}
+
 func (s *soak) causeOutage() {
 	s.stopReplicas()
 	s.workloads.addGeneration(s.t)
 	s.holdFault(everyCall)
+	s.startReplicas()
+}
+
+// changeValueDuringOutage adds a namespace to excludedNamespaces, or removes it again. It applies the chart in Helm's
+// order, and sends every request after each step. The stream does not use that namespace, so all its Pods must wait.
+func (s *soak) changeValueDuringOutage() {
+	if len(s.values) == 0 {
+		s.values = []string{"excludedNamespaces={registry}"}
+	} else {
+		s.values = nil
+	}
+	render := func(templates string) []*unstructured.Unstructured {
+		rendered, err := platform.Rendered(s.t.Context(), s.values, templates)
+		objects.Must(s.t, err)
+		return rendered
+	}
+	roles, webhooks, policies := render("rbac/*"), render("webhook/*"), render("policy/*")
+
+	s.stopReplicas()
+	objects.Must(s.t, s.Apply(s.t.Context(), roles...))
+	s.workloads.addGeneration(s.t)
+	s.holdFault(everyCall)
+
+	objects.Must(s.t, s.Point(s.t.Context(), s.service.URL, webhooks...))
+	s.waitUntilRequestsFail()
+	objects.Must(s.t, s.Apply(s.t.Context(), policies...))
+	s.waitUntilRequestsFail()
 	s.startReplicas()
 }
 
@@ -78,8 +160,7 @@ func (s *soak) restartDuringOutage() {
 	s.holdFault(everyCall)
 
 	s.restartAPIServer(0)
-	s.service.resetFailures()
-	harness.Eventually(s.t, func() error { return s.checkRequestsFailed(everyCall) })
+	s.waitUntilRequestsFail()
 	s.startReplicas()
 }
 
@@ -110,11 +191,18 @@ func (s *soak) startReplicas() {
 // a Pod that the test deletes, and a ReplicaSet would wait five minutes for that Pod, whatever the server does.
 func (s *soak) restartAPIServer(minDowntime time.Duration) {
 	objects.Must(s.t, s.ControlPlane.Kill(controlplane.APIServer))
+	// A relay would accept each connection and close it, which client-go handles differently from a refused one.
+	for _, r := range s.replicas {
+		r.relay.refuse()
+	}
 	elapsed := time.After(minDowntime)
 	s.stream.waitForEach(s.t, func(request) []outcome { return []outcome{failed} })
 	<-elapsed
 
 	objects.Must(s.t, s.ControlPlane.Kill(controlplane.ControllerManager))
+	for _, r := range s.replicas {
+		r.relay.listen(s.t)
+	}
 	objects.Must(s.t, s.ControlPlane.Restart(s.t.Context(), controlplane.APIServer))
 	objects.Must(s.t, s.ControlPlane.Restart(s.t.Context(), controlplane.ControllerManager))
 }
@@ -134,6 +222,12 @@ func (s *soak) holdFault(calls callSet) {
 		return nil
 	})
 	<-elapsed
+}
+
+// waitUntilRequestsFail waits until a call has failed once more for each request of the stream.
+func (s *soak) waitUntilRequestsFail() {
+	s.service.resetFailures()
+	harness.Eventually(s.t, func() error { return s.checkRequestsFailed(everyCall) })
 }
 
 // checkRequestsFailed returns an error unless one of these calls has failed for each request that causes them.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -43,6 +45,7 @@ const (
 	plainNamespace      = "plain"
 	restrictedNamespace = "restricted" // allows only dc1, which is its default
 	grantedNamespace    = "granted"
+	changingNamespace   = "changing"             // stops allowing dc2 while a replica is cut off
 	tenantNamespace     = "tenant-" + tenantName // in deny mode; allows dc1 and dc2
 
 	tenantName = "shop"
@@ -118,6 +121,7 @@ func createPolicy(t *testing.T, c *cluster) {
 		{Name: plainNamespace},
 		{Name: restrictedNamespace, Annotations: map[string]string{policy.AllowedClassesAnnotation: dc1, policy.DefaultClassAnnotation: dc1}},
 		{Name: grantedNamespace},
+		{Name: changingNamespace, Annotations: map[string]string{policy.AllowedClassesAnnotation: dc1 + "," + dc2}},
 		{Name: tenantv1.Root},
 		{Name: tenantNamespace, Labels: map[string]string{policy.EnforceLabel: string(policy.Deny)}},
 	} {
@@ -140,6 +144,35 @@ func waitUntilOutageRejectsPods(t *testing.T, c *cluster) {
 			return fmt.Errorf("the admission policy does not reject a Pod during an outage; the result is: %v", err)
 		}
 		return nil
+	})
+}
+
+// allowClasses sets the classes that changingNamespace allows.
+func (c *cluster) allowClasses(t *testing.T, classes ...string) {
+	t.Helper()
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, policy.AllowedClassesAnnotation, strings.Join(classes, ","))
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: changingNamespace}}
+	harness.Eventually(t, func() error {
+		return c.Client.Patch(t.Context(), namespace, client.RawPatch(types.MergePatchType, patch))
+	})
+}
+
+// waitForDC2Pod repeats a dry run of a Pod of class dc2 in changingNamespace until it has the wanted outcome. It fails
+// at once if the Pod has a forbidden outcome.
+func (c *cluster) waitForDC2Pod(t *testing.T, want outcome, forbidden ...outcome) {
+	t.Helper()
+	harness.Eventually(t, func() error {
+		err := c.Client.Create(t.Context(), objects.Pod(changingNamespace, "probe", naming(dc2)), client.DryRunAll)
+		got := classify(err)
+		if got == want {
+			return nil
+		}
+
+		mismatch := fmt.Errorf("a Pod of class %s in the namespace %s was %s, want %s; error: %v", dc2, changingNamespace, got, want, err)
+		if slices.Contains(forbidden, got) {
+			t.Fatal(mismatch)
+		}
+		return mismatch
 	})
 }
 

@@ -2,6 +2,7 @@ package soak_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -40,6 +41,7 @@ type service struct {
 
 	mu       sync.Mutex
 	random   *rand.Rand
+	pinned   *replica // gets every call, unless it is nil
 	dropped  map[*replica]callSet
 	failures map[string]callSet // the calls that have failed, by the caseLabel of the Pod
 }
@@ -72,7 +74,8 @@ func startService(t *testing.T, authority *controlplane.Authority, replicas []*r
 	return s
 }
 
-// forward passes a call to a replica. If the call fails, it closes the connection without a response.
+// forward passes a call to a replica. If the replica does not respond, it closes the connection without a response.
+// The HTTP status 503 also counts as a failed call, but is passed on.
 func (s *service) forward(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -98,6 +101,12 @@ func (s *service) forward(w http.ResponseWriter, r *http.Request) {
 		Transport:    s.transport,
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { fail() },
 		ErrorLog:     s.Config.ErrorLog,
+		ModifyResponse: func(response *http.Response) error {
+			if response.StatusCode == http.StatusServiceUnavailable {
+				s.recordFailure(body, call)
+			}
+			return nil
+		},
 	}
 	proxy.ServeHTTP(w, r)
 }
@@ -105,9 +114,19 @@ func (s *service) forward(w http.ResponseWriter, r *http.Request) {
 func (s *service) choose() (target *replica, dropped callSet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	target = s.replicas[s.random.IntN(len(s.replicas))]
+	target = cmp.Or(s.pinned, s.replicas[s.random.IntN(len(s.replicas))])
 	return target, s.dropped[target]
 }
+
+// pin sends every call to one replica, as happens if the API server has connections only to that one.
+func (s *service) pin(r *replica) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.pinned = r
+}
+
+// unpin undoes pin.
+func (s *service) unpin() { s.pin(nil) }
 
 // drop makes these calls fail if they go to the replica.
 func (s *service) drop(r *replica, calls callSet) {

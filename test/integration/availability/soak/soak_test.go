@@ -7,6 +7,7 @@
 //     that an outage lets through, such as one with a system-critical priority.
 //   - The server denies a valid Pod. A fault may cause only an error that asks for a retry.
 //   - A valid workload lacks Pods two minutes after a fault, although the test does not make its controller retry.
+//   - A replica that has lost the API server stays ready, keeps giving verdicts, or returns with its old policy.
 //   - A fault does not affect every kind of request that it should.
 //   - A replica exits, or leaks memory or goroutines.
 package soak_test
@@ -41,6 +42,10 @@ type soak struct {
 	survivor *replica
 	// minDuration is how long the current fault lasts at least.
 	minDuration time.Duration
+	// round is the number of the current round, from 0.
+	round int
+	// values are the chart values that were applied last.
+	values []string
 }
 
 // TestSoak runs rounds of faults. Each round has every fault once. There is one round, and then more until the
@@ -57,19 +62,19 @@ func TestSoak(t *testing.T) {
 
 	var samples []usage
 	began := time.Now()
-	isOver := func(round int) bool {
+	isOver := func() bool {
 		lacksSamples := s.survivor != nil && len(samples) < minLeakSamples
-		return round > 0 && time.Since(began) >= duration && !lacksSamples
+		return s.round > 0 && time.Since(began) >= duration && !lacksSamples
 	}
-	for round := 0; !isOver(round); round++ {
-		if round == roundsBeforeLeakCheck {
+	for ; !isOver(); s.round++ {
+		if s.round == roundsBeforeLeakCheck {
 			s.survivor = s.drawReplica()
 		}
 		for _, i := range s.random.Perm(len(faults)) {
-			if isOver(round) {
+			if isOver() {
 				break
 			}
-			s.minDuration = s.drawDuration(round)
+			s.minDuration = s.drawDuration()
 			s.run(faults[i])
 			if s.survivor != nil {
 				samples = append(samples, s.measureIdle(s.survivor))
@@ -105,8 +110,8 @@ func startSoak(t *testing.T) *soak {
 
 // drawDuration returns the least duration of a fault. A long fault outlasts the leader's lease, and makes the
 // controllers back off. The first round has none, so that it fits in the core tests.
-func (s *soak) drawDuration(round int) time.Duration {
-	if round > 0 && s.random.IntN(4) == 0 {
+func (s *soak) drawDuration() time.Duration {
+	if s.round > 0 && s.random.IntN(4) == 0 {
 		return time.Duration(20+s.random.IntN(11)) * time.Second
 	}
 	return time.Duration(s.random.IntN(4)) * time.Second
