@@ -80,12 +80,12 @@ func (s *soak) cutOffReplica() {
 
 	// The restriction is added only now, because the replica may miss a change until it is unready.
 	s.service.pin(healthy)
-	s.allowClasses(s.t, dc1)
-	s.waitForDC2Pod(s.t, denied)
+	s.setChangingPool(s.t, dc1)
+	s.waitForDC2Pods(s.t, denied)
 
 	// Every call to the replica fails.
 	s.service.pin(victim)
-	s.waitForDC2Pod(s.t, waitsForServer, admitted, denied)
+	s.waitForDC2Pods(s.t, waitsForServer, admitted, denied)
 	s.workloads.addGeneration(s.t)
 	s.holdFault(everyCall)
 
@@ -96,9 +96,9 @@ func (s *soak) cutOffReplica() {
 	// The first verdict of the replica follows the restriction, and the replica sees later changes too.
 	s.service.pin(victim)
 	reconnect()
-	s.waitForDC2Pod(s.t, denied, admitted)
-	s.allowClasses(s.t, dc1, dc2)
-	s.waitForDC2Pod(s.t, admitted)
+	s.waitForDC2Pods(s.t, denied, admitted)
+	s.setChangingPool(s.t, dc2)
+	s.waitForDC2Pods(s.t, admitted)
 }
 
 // disconnect refuses or holds the connections of a replica to the API server. The first round always refuses them, so

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -45,10 +44,15 @@ const (
 	plainNamespace      = "plain"
 	restrictedNamespace = "restricted" // allows only dc1, which is its default
 	grantedNamespace    = "granted"
-	changingNamespace   = "changing"             // stops allowing dc2 while a replica is cut off
 	tenantNamespace     = "tenant-" + tenantName // in deny mode; allows dc1 and dc2
 
 	tenantName = "shop"
+)
+
+// Both are limited to dc2, except that they move to dc1 while a replica is cut off.
+const (
+	changingNamespace = "changing"
+	changingClass     = "changing"
 )
 
 var reservedTaint = corev1.Taint{Key: gpu, Effect: corev1.TaintEffectNoSchedule}
@@ -116,12 +120,13 @@ func createPolicy(t *testing.T, c *cluster) {
 		objects.Must(t, c.ControlPlane.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: pool, Labels: node.Labels, Taints: node.Spec.Taints}}))
 		c.create(t, poolClass(pool))
 	}
+	c.create(t, objects.Class(changingClass, map[string]string{poolLabel: dc2}))
 
 	for _, namespace := range []metav1.ObjectMeta{
 		{Name: plainNamespace},
 		{Name: restrictedNamespace, Annotations: map[string]string{policy.AllowedClassesAnnotation: dc1, policy.DefaultClassAnnotation: dc1}},
 		{Name: grantedNamespace},
-		{Name: changingNamespace, Annotations: map[string]string{policy.AllowedClassesAnnotation: dc1 + "," + dc2}},
+		{Name: changingNamespace, Annotations: map[string]string{policy.AllowedClassesAnnotation: dc2}},
 		{Name: tenantv1.Root},
 		{Name: tenantNamespace, Labels: map[string]string{policy.EnforceLabel: string(policy.Deny)}},
 	} {
@@ -147,33 +152,39 @@ func waitUntilOutageRejectsPods(t *testing.T, c *cluster) {
 	})
 }
 
-// allowClasses sets the classes that changingNamespace allows.
-func (c *cluster) allowClasses(t *testing.T, classes ...string) {
+// setChangingPool makes the pool the only one that changingClass selects, and that changingNamespace allows.
+func (c *cluster) setChangingPool(t *testing.T, pool string) {
 	t.Helper()
-	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, policy.AllowedClassesAnnotation, strings.Join(classes, ","))
+	patch := func(object client.Object, format string) {
+		change := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, pool))
+		harness.Eventually(t, func() error { return c.Client.Patch(t.Context(), object, change) })
+	}
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: changingNamespace}}
-	harness.Eventually(t, func() error {
-		return c.Client.Patch(t.Context(), namespace, client.RawPatch(types.MergePatchType, patch))
-	})
+	patch(namespace, `{"metadata":{"annotations":{"`+policy.AllowedClassesAnnotation+`":%q}}}`)
+	patch(poolClass(changingClass), `{"spec":{"nodeSelector":{"`+poolLabel+`":%q}}}`)
 }
 
-// waitForDC2Pod repeats a dry run of a Pod of class dc2 in changingNamespace until it has the wanted outcome. It fails
-// at once if the Pod has a forbidden outcome.
-func (c *cluster) waitForDC2Pod(t *testing.T, want outcome, forbidden ...outcome) {
+// waitForDC2Pods repeats the dry runs of two Pods that are valid only while the changing pool is dc2, until each has the
+// wanted outcome. It fails at once if a Pod has a forbidden outcome. It does not back off, because a cache may be
+// outdated for only a tenth of a second.
+func (c *cluster) waitForDC2Pods(t *testing.T, want outcome, forbidden ...outcome) {
 	t.Helper()
-	harness.Eventually(t, func() error {
-		err := c.Client.Create(t.Context(), objects.Pod(changingNamespace, "probe", naming(dc2)), client.DryRunAll)
-		got := classify(err)
-		if got == want {
-			return nil
+	for _, pod := range []*corev1.Pod{
+		objects.Pod(plainNamespace, "of-changing-class", naming(changingClass), selecting(dc2)),
+		objects.Pod(changingNamespace, "of-class-dc2", naming(dc2)),
+	} {
+		var got outcome
+		var lastError error
+		// After a timeout, got is not the wanted outcome either.
+		_ = wait.PollUntilContextTimeout(t.Context(), 10*time.Millisecond, 2*time.Minute, true, func(context.Context) (bool, error) {
+			lastError = c.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
+			got = classify(lastError)
+			return got == want || slices.Contains(forbidden, got), nil
+		})
+		if got != want {
+			t.Fatalf("the Pod %s/%s was %s, want %s; error: %v", pod.Namespace, pod.Name, got, want, lastError)
 		}
-
-		mismatch := fmt.Errorf("a Pod of class %s in the namespace %s was %s, want %s; error: %v", dc2, changingNamespace, got, want, err)
-		if slices.Contains(forbidden, got) {
-			t.Fatal(mismatch)
-		}
-		return mismatch
-	})
+	}
 }
 
 // startPolicyChanges keeps changing the class of an idle HelmRelease and the Tenant's default, and creating and deleting
