@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,13 +17,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// emptyCluster streams empty lists of Namespaces and nodes.
+// emptyCluster streams empty lists of Namespaces and classes.
 type emptyCluster struct {
 	client.WithWatch
-	down, nodesDown atomic.Bool
-	watches         chan *watch.FakeWatcher // the open ones
+	down, classesDown atomic.Bool
+	watches           chan *watch.FakeWatcher // the open ones
 }
 
 func (*emptyCluster) RESTMapper() meta.RESTMapper { return mapper() }
@@ -30,11 +32,11 @@ func (*emptyCluster) RESTMapper() meta.RESTMapper { return mapper() }
 func (c *emptyCluster) Watch(_ context.Context, list client.ObjectList, _ ...client.ListOption) (watch.Interface, error) {
 	end := metav1.ObjectMeta{ResourceVersion: "1", Annotations: map[string]string{metav1.InitialEventsAnnotationKey: "true"}}
 	var bookmark runtime.Object = &corev1.Namespace{ObjectMeta: end}
-	_, isNodes := list.(*corev1.NodeList)
-	if isNodes {
-		bookmark = &corev1.Node{ObjectMeta: end}
+	_, isClasses := list.(*v1alpha1.AffinityClassList)
+	if isClasses {
+		bookmark = &v1alpha1.AffinityClass{ObjectMeta: end}
 	}
-	if c.down.Load() || isNodes && c.nodesDown.Load() {
+	if c.down.Load() || isClasses && c.classesDown.Load() {
 		return nil, syscall.ECONNREFUSED
 	}
 
@@ -53,8 +55,7 @@ func (c *emptyCluster) endWatches() {
 func TestWatch_ReportsALostConnectionAndCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := &emptyCluster{watches: make(chan *watch.FakeWatcher, 10)}
-		w := newPlacementWatch(cluster)
-		delete(w.kinds, state.Pod)
+		w := NewWatch(cluster, state.New(state.Options{Extent: state.TagsOnly}), logr.Discard())
 		expect := func(when string, after time.Duration, want bool) time.Time {
 			t.Helper()
 			time.Sleep(after)
@@ -67,7 +68,8 @@ func TestWatch_ReportsALostConnectionAndCatchesUp(t *testing.T) {
 		}
 
 		cluster.down.Store(true)
-		go func() { _ = w.Start(t.Context()) }() // it returns no error
+		go w.kinds[state.Namespace].run(t.Context(), logr.Discard())
+		go w.kinds[state.AffinityClass].run(t.Context(), logr.Discard())
 		expect("before the first list", time.Minute, false)
 		cluster.down.Store(false)
 		expect("in an idle cluster", 4*time.Minute, false)
@@ -83,18 +85,19 @@ func TestWatch_ReportsALostConnectionAndCatchesUp(t *testing.T) {
 
 			cluster.down.Store(false)
 			expect("a second after the outage", time.Second+connectionPollInterval, false)
-			if !w.kinds[state.Node].hasVersion("1") {
-				t.Error("the nodes are still outdated")
+			if !w.kinds[state.AffinityClass].hasVersion("1") {
+				t.Error("the classes are still outdated")
 			}
 			time.Sleep(time.Minute)
 		}
 
-		cluster.nodesDown.Store(true)
+		cluster.classesDown.Store(true)
 		cluster.endWatches()
-		expect("while only another kind fails", time.Minute, false)
+		expect("while the classes catch up", maxCatchUpTime-time.Second, true)
+		expect("while only the classes fail", 3*time.Second, false)
 
 		// A reflector does not stop during its backoff.
-		cluster.nodesDown.Store(false)
+		cluster.classesDown.Store(false)
 		time.Sleep(time.Minute)
 	})
 }
