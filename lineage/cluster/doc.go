@@ -23,7 +23,7 @@
 // owner yields [lineage.ErrForbidden].
 //
 // An API server that is still starting may forbid a read or omit a kind. Such responses are
-// treated as temporary failures.
+// treated as temporary failures. So is the loss of a whole role, with [Options.MayReadWorkloads].
 //
 // The package never writes to the cluster, logs or records metrics; see [Observer].
 package cluster
