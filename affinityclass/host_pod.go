@@ -19,7 +19,7 @@ func IsHostPod(spec *corev1.PodSpec) bool {
 // hostNetwork or a hostPath volume.
 //
 // The server adds it if a user without cluster-wide permissions creates the DaemonSet or gives it that access. Only a user
-// with those permissions can remove it. See docs/concepts.md#node-agents.
+// with those permissions can remove it, or add it to a node agent. See docs/concepts.md#node-agents.
 //
 // Type: annotation. On: the template of a DaemonSet, and its Pods. Set by: server.
 //

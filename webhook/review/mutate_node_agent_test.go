@@ -120,6 +120,21 @@ func TestNodeAgent_OnlyAnAdminRemovesTheAnnotation(t *testing.T) {
 	c.wantNodes("after an admin has removed the annotation", "abcr")
 }
 
+func TestNodeAgent_RollbackToAnAnnotatedRevision(t *testing.T) {
+	for writer, want := range map[string]string{"team": "abcr", "admin": "abc"} {
+		c := newDaemonSetCase(t).with("standard agent team")
+		c.sync()
+		annotated := c.stored.DeepCopy()
+		c.with("admin").sync()
+		c.wantNodes("without the annotation", "abcr")
+
+		c.with(writer).manifest = *annotated
+		c.sync()
+		c.wantNodes("after the rollback by the "+writer, want)
+		c.wantNodeAgent("after the rollback by the "+writer, writer == "team")
+	}
+}
+
 func TestNodeAgent_FailedAccessReviewDecidesNothing(t *testing.T) {
 	unavailable := errors.New("etcd is unavailable")
 	c := newDaemonSetCase(t).with("standard agent")

@@ -76,6 +76,10 @@ func TestNodeAgent_NeedsClusterWidePermissions(t *testing.T) {
 		c.expect(t, 0, "it is no node agent", agent("sensor"), create+asDev)
 		c.expect(t, 0, "patched", "", removeAnnotation("sensor"))
 		c.awaitNodes(t, "guest", "sensor", "general", "gpu", "spare")
+
+		c.expect(t, 0, "created", "", "kubectl create rolebinding history -n guest --clusterrole=view --user=dev")
+		c.await(t, 0, "rolled back", "", "kubectl rollout undo -n guest daemonset/sensor"+asDev)
+		c.expect(t, 0, "^<>$", "", "kubectl get -n guest daemonset/sensor -o jsonpath=<{..annotations.affinity\\.cozystack\\.io/node-agent}{..affinity}>")
 	})
 
 	t.Run("a team's edit keeps an agent on the reserved nodes", func(t *testing.T) {
