@@ -45,6 +45,8 @@ func TestStatus_Replicas(t *testing.T) {
 		"the other node is too small":   {scenario{add: together + node("b", "500m", "")}, nil},
 		"they have never been ready":    {scenario{replace: unavailable, add: replicas(notReadySince("09"), "n1", "n1")}, []string{"ServerDown: " + describe}},
 		"they have stopped being ready": {scenario{replace: unavailable, add: replicas(notReadySince("30"), "n1", "n1")}, []string{"ServerDown: " + restart}},
+		"a rollout is stuck": {scenario{add: together + strings.ReplaceAll(replicas(notReadySince("09"), "n1"), "0, namespace: affinity-system, uid: s0", "new, namespace: affinity-system, uid: new")},
+			[]string{"ServerDegraded: " + describe}},
 		"their token is rejected": {scenario{dryRun: `failed calling webhook "mutate-pod.affinity.cozystack.io": ` + settings.TokenRejected},
 			[]string{"TokenRejected: " + restart}},
 	} {

@@ -27,6 +27,9 @@ import (
 // a new container is not ready a moment after it has started.
 const minReadyTime = 10 * time.Second
 
+// maxStartTime is longer than a replica needs to load a large cluster.
+const maxStartTime = 2 * time.Minute
+
 // checkReplicas returns the server check for an installation that has a Deployment.
 func (in *installation) checkReplicas(ctx context.Context, cluster *source.Cluster) Check {
 	ready := in.deployment.Status.AvailableReplicas
@@ -40,7 +43,7 @@ func (in *installation) checkReplicas(ctx context.Context, cluster *source.Clust
 			Fix: fmt.Sprintf("scale Deployment %s in namespace %s to 2 replicas", in.deployment.Name, in.namespace)})
 	case ready == 0:
 		c.add(in.unavailableFinding(Problem, reasonServerDown, "no replica of the server is available", replicas))
-	case ready < wanted:
+	case ready < wanted, slices.ContainsFunc(replicas, isStuck): // the old replicas can keep a stuck rollout available
 		c.add(in.unavailableFinding(Warning, reasonServerDegraded, "some replicas of the server are not available", replicas))
 	case err != nil:
 		c.add(spreadUnread(err))
@@ -68,17 +71,30 @@ func (in *installation) unavailableFinding(result Result, reason, message string
 	return Finding{Result: result, Reason: reason, Message: message, command: describe}
 }
 
+// unreadySince returns when a Pod was created or stopped being ready, and false if it is not known to be unready.
+func unreadySince(pod *corev1.Pod) (time.Time, bool) {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse {
+			return c.LastTransitionTime.Time, true
+		}
+	}
+	return time.Time{}, false
+}
+
+func isStuck(pod corev1.Pod) bool {
+	since, isUnready := unreadySince(&pod)
+	return isUnready && time.Since(since) > maxStartTime
+}
+
 // hasStoppedBeingReady reports whether a Pod has been ready since its containers last started, and no longer is. The
 // server's other readiness checks keep passing once they have passed.
 func hasStoppedBeingReady(pod corev1.Pod) bool {
-	at := slices.IndexFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionFalse
-	})
-	if at < 0 || len(pod.Status.ContainerStatuses) == 0 {
+	since, isUnready := unreadySince(&pod)
+	if !isUnready || len(pod.Status.ContainerStatuses) == 0 {
 		return false
 	}
 	return !slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
-		return c.State.Running == nil || pod.Status.Conditions[at].LastTransitionTime.Sub(c.State.Running.StartedAt.Time) < minReadyTime
+		return c.State.Running == nil || since.Sub(c.State.Running.StartedAt.Time) < minReadyTime
 	})
 }
 
