@@ -17,21 +17,14 @@ import (
 // because a tenant chooses their size.
 type Fields struct {
 	Spec struct {
-		Replicas, Parallelism, Completions *int
-		Suspend, Paused                    bool
-		ManagedBy                          string
-		Scheduling                         jsontext.Value
-		PodManagementPolicy                string
-		Strategy, UpdateStrategy           UpdateStrategy
+		JobSpec
 
-		Template    Template
-		JobTemplate struct {
-			Spec struct {
-				ManagedBy  string
-				Scheduling jsontext.Value
-				Template   Template
-			}
-		}
+		Replicas, Completions    *int
+		Suspend, Paused          bool
+		PodManagementPolicy      string
+		Strategy, UpdateStrategy UpdateStrategy
+
+		JobTemplate          struct{ Spec JobSpec }
 		VolumeClaimTemplates jsontext.Value
 		Ordinals             struct{ Start int }
 	}
@@ -47,6 +40,16 @@ type Fields struct {
 		CurrentRevision, UpdateRevision string // of a StatefulSet
 		StableRS, CurrentPodHash        string // the revisions of an Argo Rollout
 	}
+}
+
+// JobSpec holds the fields that are read both from a Job and from the Job template of a CronJob. The other workloads
+// have only Template.
+type JobSpec struct {
+	Parallelism    *int
+	CompletionMode batchv1.CompletionMode
+	ManagedBy      string
+	Scheduling     jsontext.Value
+	Template       Template
 }
 
 // Template is a Pod template.
@@ -116,13 +119,26 @@ func (f *Fields) IsManagedElsewhere() bool {
 	return manager != batchv1.JobControllerName
 }
 
-// IsGang reports whether a Job, or the Jobs of a CronJob, have Pods that must be scheduled together.
-func (f *Fields) IsGang() bool {
-	return slices.ContainsFunc([]jsontext.Value{f.Spec.Scheduling, f.Spec.JobTemplate.Spec.Scheduling}, func(text jsontext.Value) bool {
-		var scheduling struct{ SchedulingPolicy struct{ Gang *struct{} } }
-		_ = Decode(text, &scheduling) // other kinds may have another type
-		return scheduling.SchedulingPolicy.Gang != nil
-	})
+// IsGang reports whether a Job, or the Jobs of a CronJob, have Pods that must all run at the same time.
+func (f *Fields) IsGang() bool { return f.Spec.isGang() || f.Spec.JobTemplate.Spec.isGang() }
+
+func (s *JobSpec) isGang() bool {
+	var scheduling struct{ SchedulingPolicy struct{ Gang *struct{} } }
+	_ = Decode(s.Scheduling, &scheduling) // other kinds may have another type
+	return scheduling.SchedulingPolicy.Gang != nil || s.hasPeers()
+}
+
+// hasPeers reports whether the Pods of a Job have DNS names by which they can reach each other. The first Pods of such a
+// Job keep their nodes while they wait for the others, as in the Kubernetes task "Job with Pod-to-Pod Communication".
+func (s *JobSpec) hasPeers() bool {
+	isParallel := s.Parallelism != nil && *s.Parallelism > 1
+	if s.CompletionMode != batchv1.IndexedCompletion || !isParallel {
+		return false
+	}
+
+	var pod struct{ Subdomain string }
+	_ = Decode(s.Template.Spec, &pod) // the caller reports an invalid template when it reads the Pod
+	return pod.Subdomain != ""
 }
 
 // NeverStarted reports whether a Job has been suspended since it was created.

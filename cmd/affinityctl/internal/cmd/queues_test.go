@@ -48,6 +48,7 @@ func TestImpact_JobsRunInWaves(t *testing.T) {
 	const (
 		safe, fails, unknown = "The change is safe", "The change fails the check", "Could not determine"
 		gang                 = "scheduling: {schedulingPolicy: {gang: {}}}, "
+		indexed, peers       = "completionMode: Indexed, ", "subdomain: convert, "
 	)
 	spec := func(fields, cpu, podFields string) string {
 		return fmt.Sprintf("spec: {%sparallelism: 6, completions: 30, template: {spec: {%srestartPolicy: Never, containers: [{name: a, resources: {requests: {cpu: %q}}}]}}}", fields, podFields, cpu)
@@ -77,6 +78,11 @@ func TestImpact_JobsRunInWaves(t *testing.T) {
 		{"a gang that fits", nil, job(spec(gang, "500m", "")), 0, safe},
 		{"a gang that does not fit", nil, job(spec(gang, "1", "")), 1, fails},
 		{"a gang in a CronJob", nil, cronJob(spec(gang, "1", "")), 1, unknown},
+		{"peers that fit", nil, job(spec(indexed, "500m", peers)), 0, safe},
+		{"peers that do not fit", nil, job(spec(indexed, "1", peers)), 1, fails},
+		{"peers in a CronJob", nil, cronJob(spec(indexed, "1", peers)), 1, unknown},
+		{"a subdomain without indexes", nil, job(spec("", "1", peers)), 0, safe},
+		{"one index at a time", nil, cronJob(strings.Replace(spec(indexed, "1", peers), "parallelism: 6", "parallelism: 1", 1)), 0, safe},
 	})
 }
 

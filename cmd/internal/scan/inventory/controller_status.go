@@ -26,7 +26,7 @@ type ControllerStatus struct {
 	Finished bool // it is a Job that will create no more Pods
 	// ManagedElsewhere is true if another controller than Kubernetes' runs its Jobs. It then counts as Finished.
 	ManagedElsewhere bool
-	// IsGang is true if the Pods of its Jobs must be scheduled together, so that they cannot wait for each other.
+	// IsGang is true if the Pods of its Jobs must all run at the same time, so that they cannot run in turns.
 	IsGang bool
 	// Halted is true if a deleted Pod may be recreated from an older template, as when a rollout is paused or stuck.
 	Halted bool
