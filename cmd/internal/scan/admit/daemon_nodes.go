@@ -34,6 +34,8 @@ type Departure struct {
 	When DepartureTime
 	// Taint is the taint that its new Pod would not tolerate, if that is the only cause.
 	Taint *corev1.Taint
+	// RecreatesPod is true if the controller would replace a deleted Pod on the node, until the next rollout.
+	RecreatesPod bool
 }
 
 // DepartureTime is higher for an earlier departure.
@@ -66,9 +68,12 @@ func predictDaemonNodes(ctx context.Context, e *evaluate.Evaluator, in *inventor
 		it.DaemonNodes = known[t]
 
 		// planDaemonPods does this for a DaemonSet that is a workload of its own.
-		if t.Controlled && it.DaemonNodes.Departures[it.Node].When != Never {
+		if departure := it.DaemonNodes.Departures[it.Node]; t.Controlled && departure.When != Never {
 			it.Replacement = nil
 			it.Deleted = true
+			if !departure.RecreatesPod {
+				it.clearViolation()
+			}
 		}
 	}
 }
@@ -100,7 +105,7 @@ func compareDaemonNodes(ctx context.Context, e *evaluate.Evaluator, t *inventory
 	// Pod's replacement away.
 	matchesNow, matchesAfterRestart := constraints.NewMatcher(stored), constraints.NewMatcher(restarted)
 	for _, node := range e.Nodes() {
-		var departure Departure
+		departure := Departure{RecreatesPod: now.Has(node)}
 		isDroppedByRollout := t.ReplacesPods && !now.Has(node) // the predicted change applies a new template
 		switch {
 		case !matchesNow(node), isDroppedByRollout:

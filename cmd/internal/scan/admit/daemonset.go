@@ -180,6 +180,26 @@ func planDaemonPods(ctx context.Context, e *evaluate.Evaluator, r *Admission, w 
 		for _, it := range pods {
 			it.Replacement = nil
 			it.Deleted = true
+			it.clearViolation()
 		}
+	}
+}
+
+// clearViolation admits a Pod whose DaemonSet would create no other Pod on its node. A verdict is about that next Pod,
+// so there is nothing to deny. The Pod is still reported if it runs outside its class or on a reserved node.
+func (it *Item) clearViolation() {
+	awaitsVerdict := it.Gated // the removal of its gates is reviewed
+	if !it.Review.Verdict.HasViolation() || awaitsVerdict {
+		return
+	}
+
+	allowed := &review.Verdict{Kind: review.Allowed, Facts: *it.Facts()}
+	allowed.Facts.ReservedNodesOnly = false
+	it.Review = new(*it.Review) // similar Pods share one
+	it.Review.Verdict, it.Review.NextVerdict = allowed, allowed
+	if it.Governed {
+		outdated := it.Outdated
+		it.Effect = Governed(allowed)
+		it.Outdated = outdated
 	}
 }
