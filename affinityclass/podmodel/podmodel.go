@@ -43,6 +43,8 @@ const LimitRangeKind = "LimitRange"
 type Result struct {
 	// Rejected says why the Pod would not be created. It is empty if the Pod is admitted.
 	Rejected string
+	// MissingPriorityClass names the PriorityClass of the Pod, if the Pod is rejected because that does not exist.
+	MissingPriorityClass string
 	// Unread names what could not be read and could change the Pod, such as "RuntimeClass kata".
 	Unread []string
 	// UnreadKinds maps the kind of each API object in Unread, such as RuntimeClass, to its entry there.
@@ -76,6 +78,9 @@ func Admit(pod *corev1.Pod, from Source) Result {
 	rejectOn := func(err error) {
 		if err != nil && result.Rejected == "" {
 			result.Rejected = err.Error()
+			if name, ok := errors.AsType[missingPriorityClassError](err); ok {
+				result.MissingPriorityClass = string(name)
+			}
 		}
 	}
 	// record is like rejectOn, for a step that reads an API object of the given kind. errUnread does not reject

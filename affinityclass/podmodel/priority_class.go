@@ -10,6 +10,13 @@ import (
 // systemPriorities are the PriorityClasses that every cluster has.
 var systemPriorities = map[string]int32{"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
+// missingPriorityClassError is the name of a PriorityClass that does not exist.
+type missingPriorityClassError string
+
+func (e missingPriorityClassError) Error() string {
+	return "PriorityClass " + string(e) + " does not exist"
+}
+
 // applyPriorityClass models the Priority admission plugin of Kubernetes v1.37 (admitPod in
 // plugin/pkg/admission/priority). An unread global default is not reported, because a priority alone rules out no node.
 func applyPriorityClass(pod *corev1.Pod, from Source) error {
@@ -27,7 +34,7 @@ func applyPriorityClass(pod *corev1.Pod, from Source) error {
 		case namesClass && err != nil:
 			return errUnread // the class may exist
 		case namesClass:
-			return fmt.Errorf("PriorityClass %s does not exist", spec.PriorityClassName)
+			return missingPriorityClassError(spec.PriorityClassName)
 		case err != nil:
 			return nil // there may be a global default, so leave the priority unset
 		}

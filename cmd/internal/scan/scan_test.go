@@ -178,7 +178,7 @@ func TestScan_Findings(t *testing.T) {
 		"the same Pods are recreated": {objects: []any{a1, a2, deployment{name: "web", template: apart + needs("1"), nodes: []string{"a1", "a2"}, spec: recreate}}},
 		"a quota rejects the surge Pod": {
 			objects: []any{a1, quota, deployment{name: "web", template: needs("1"), nodes: g1}},
-			want:    []string{"web warning MayStayPending Quota"},
+			want:    []string{"web warning RejectedByAdmission Quota"},
 		},
 		"the quota is released first": {objects: []any{a1, quota, deployment{name: "web", template: needs("1"), nodes: g1, spec: recreate}}},
 		"it preempts a neighbour": {
@@ -187,7 +187,7 @@ func TestScan_Findings(t *testing.T) {
 		},
 		"a full quota rejects the Pod of an idle workload": {
 			objects: []any{a1, quota, deployment{name: "web", template: needs("1")}},
-			want:    []string{"web warning MayStayPending Quota"},
+			want:    []string{"web warning RejectedByAdmission Quota"},
 		},
 		"it preempts the new Pod of another workload": {
 			objects: []any{a1, urgent, deployment{name: "batch", template: needs("3"), nodes: g1}, deployment{name: "web", template: "priorityClassName: urgent, " + needs("3"), nodes: g1}},

@@ -90,7 +90,7 @@ func TestImpact_NewObjects(t *testing.T) {
 		{"a RuntimeClass inside the class", world, runtimeClass("dc1"), "", ""},
 		{"a RuntimeClass outside the class", world, runtimeClass("dc2"), "denied", ""},
 		{"a new namespace with its quota", world, joinDocuments(team, quota("team", "5")), "", ""},
-		{"a new namespace that exceeds its quota", world, joinDocuments(team, quota("team", "0")), "pending", mentions("quota")},
+		{"a new namespace that exceeds its quota", world, joinDocuments(team, quota("team", "0")), "denied", mentions("quota")},
 		{"a quota for running workloads", world, quota("shop", "5"), "unknown", mentions("add its kind to the snapshot")},
 	})
 }

@@ -57,7 +57,12 @@ func (m *PodModel) Rejection(r *placement.Request) advise.Advice {
 	if admitted := m.outcomes[r.Pod]; admitted != nil && admitted.denial != nil {
 		return *admitted.denial
 	}
-	return advise.Advice{Problem: r.Admission.Rejected}
+
+	advice := advise.Advice{Problem: r.Admission.Rejected}
+	if name := r.Admission.MissingPriorityClass; name != "" {
+		advice.Fixes = append(advice.Fixes, advise.CreatePriorityClass(name))
+	}
+	return advice
 }
 
 // Remarks returns the notes on the admission of requests that a user can act on. Unlike the requests' own notes, they

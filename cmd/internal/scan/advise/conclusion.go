@@ -24,6 +24,8 @@ func (r *Explanations) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Ad
 		advice.Fixes = r.unschedulable[w]
 		advice = newAdviser(d, noTrials).withNextStep(deciding.Item, advice)
 		return r.withOwnerPermission(deciding.Item, r.awaitingData.protect(deciding.Item, advice))
+	case diagnose.Rejected:
+		return describeRejectedPod(new(d.Obstacle(deciding.Item)))
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.RoomInDoubt:

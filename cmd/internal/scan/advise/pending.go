@@ -24,7 +24,6 @@ import (
 
 const (
 	previewText     = "see what rejects each node"
-	quotaRejects    = "a ResourceQuota would reject a new Pod (%s)"
 	checkNodePlugin = "check the tolerations and the node selector of its DaemonSet"
 )
 
@@ -37,6 +36,10 @@ func fillClass(limit nodelimit.Limit) fix.Fix {
 
 // describeCause returns the cause in words, and the fix to offer if findFixes finds no better one.
 func describeCause(f *diagnose.Fact) Advice {
+	if f.Cause.IsRejection() {
+		return describeRejectedPod(f)
+	}
+
 	advice := newAdvice(describeRemedy(f))
 	if advice.Problem == "" {
 		advice = describeRejection(f)
@@ -45,7 +48,7 @@ func describeCause(f *diagnose.Fact) Advice {
 		}
 		advice.Problem += describeReservedDevice(f)
 	}
-	if f.Cause.Kind != restart.CauseVolume && f.Cause.Kind != restart.CauseQuota {
+	if f.Cause.Kind != restart.CauseVolume {
 		advice.Problem += describeVolumeLimit(f)
 	}
 	return withAutoscalerNote(advice, f)
@@ -63,11 +66,7 @@ func describeRejection(f *diagnose.Fact) Advice {
 	c := f.Cause
 	limit := f.Limit
 
-	if omitsResource := c.Kind == restart.CauseQuota && c.Term == ""; omitsResource { // no quota is large enough for that
-		return newAdvice(fmt.Sprintf(quotaRejects, c.Detail), correct(f.Restart.Failure.Reason.Fix()))
-	}
-
-	// Rivals are other workloads that restart too, and compete for the same nodes or the same quota.
+	// Rivals are other workloads that restart too, and compete for the same nodes.
 	hasRivals := len(c.Rivals) > 0
 	if hasRivals && c.Kind == restart.CauseRollout {
 		problem := fmt.Sprintf("its rollouts would stall, because the new Pods of %s leave no room for its next Pod (%s)", describeObjects(c.Rivals), c.Detail)
@@ -76,15 +75,9 @@ func describeRejection(f *diagnose.Fact) Advice {
 	if hasRivals && c.Kind == restart.CauseAffinity && !f.IsShortage() {
 		return newAdvice(fmt.Sprintf("its affinity to other Pods leaves it no node after the restart of %s (%s)", describeObjects(c.Rivals), c.Detail))
 	}
-	if hasRivals && c.Kind != restart.CauseQuota {
+	if hasRivals {
 		problem := fmt.Sprintf("its nodes have no room both for it and for %s, which also restarts (%s); the order decides which of them stays Pending", describeObjects(c.Rivals), c.Detail)
 		return newAdvice(problem, addCapacity(f.Item, f.Restart.Failure))
-	}
-
-	raiseQuota := fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "raise the quota"}
-	if hasRivals {
-		problem := fmt.Sprintf("a ResourceQuota has no room both for it and for %s, which also restarts (%s); the order decides which of them cannot create a Pod", describeObjects(c.Rivals), c.Detail)
-		return newAdvice(problem, raiseQuota)
 	}
 
 	if c.LacksDriver {
@@ -101,16 +94,14 @@ func describeRejection(f *diagnose.Fact) Advice {
 		return newAdvice(describeCordon(f), uncordon(f)...)
 	}
 
-	// The texts below name the class, except those about quotas and rollouts.
-	namesClass := c.Kind != restart.CauseQuota && c.Kind != restart.CauseRollout
+	// The texts below name the class, except those about rollouts.
+	namesClass := c.Kind != restart.CauseRollout
 	if namesClass && !limit.HasClasses() && f.Restart.Failure != nil {
 		return describeWithoutClass(f.Restart)
 	}
 
 	addNodes := func(text string) fix.Fix { return fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text} }
 	switch c.Kind {
-	case restart.CauseQuota:
-		return newAdvice(fmt.Sprintf(quotaRejects, c.Detail), raiseQuota)
 	case restart.CauseRollout:
 		if c.VolumeInUse {
 			return newAdvice(fmt.Sprintf("its rollout would stall, because an old Pod keeps its volume until a new one is ready (%s)", c.Detail),
@@ -311,6 +302,8 @@ func describeSymptom(f *diagnose.Fact) string {
 		return "its Pods run, but it could not restart"
 	case f.Kind == diagnose.Queued:
 		return "it is queued"
+	case f.IsRejection():
+		return "it could not start a new Pod"
 	case f.Observed:
 		return "Pending"
 	case f.Restart.Failure != nil && f.Restart.Failure.NoDaemonNodes:

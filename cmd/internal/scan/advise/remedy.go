@@ -43,6 +43,9 @@ func describeRemedy(f *diagnose.Fact) string {
 // findFixes proposes the changes for a Pod or template that finds no node. offer sorts them. fallback is the general
 // advice for its cause, such as adding a node.
 func (a *adviser) findFixes(f *diagnose.Fact, fallback []fix.Fix) []fix.Fix {
+	if f.Cause.IsRejection() { // the Pod does not reach the scheduler, so other nodes would not help
+		return fallback
+	}
 	if f.Restart.Failure == nil || !f.Item.HasNextPod() { // there were no trials
 		return slices.Concat(a.addNodeInZone(f), a.fixesForCause(f, fallback))
 	}

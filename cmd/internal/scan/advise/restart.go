@@ -78,6 +78,9 @@ func (r *Explanations) explainOutside(it *admit.Item) Advice {
 	if templateNeedsFix {
 		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
 	}
+	if rejected := r.find(it, diagnose.ReasonRejectedByAdmission); rejected != nil {
+		return Advice{problem + "; do not delete it yet, because a replacement would be rejected", rejected.Fixes}
+	}
 	pending := r.find(it, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
 	if pending != nil {
 		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", pending.Fixes}

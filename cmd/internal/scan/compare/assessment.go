@@ -28,7 +28,8 @@ type Assessment struct {
 	Injected bool `json:"injected,omitempty"`
 	// Prefers is the default class that a new Pod only prefers. It is set only for a predicted change.
 	Prefers string `json:"prefers,omitempty"`
-	// Pending explains why a new Pod would not be scheduled. It is set only for a predicted change.
+	// Pending explains why a new Pod would not be scheduled, or why a quota or another built-in admission plugin would
+	// reject it. It is set only for a predicted change.
 	Pending string `json:"pending,omitempty"`
 	// Preempts names the Pods that the scheduler would evict for a new Pod, and Unknown explains why it could
 	// not be determined whether a new Pod would be scheduled. Both are set only for a predicted change.
@@ -156,6 +157,20 @@ func (a *Assessment) describeObstacles(details *Details) {
 	if details.roomWarning != nil {
 		a.Capacity = details.roomWarning.Problem
 	}
+}
+
+// IsRejected reports whether the Pending of an Assessment is about a Pod that the API server would not create.
+func (a *Assessment) IsRejected() bool {
+	pending := a.details().pending
+	return a.Pending != "" && pending != nil && pending.cause.IsRejection()
+}
+
+// DescribeStop returns what a new Pod would do because of Pending, as the words that follow "would".
+func (a *Assessment) DescribeStop() string {
+	if a.IsRejected() {
+		return "be rejected"
+	}
+	return "stay Pending"
 }
 
 func (a *Assessment) rank() review.Rank { return review.RankOf(a.Verdict, a.Message) }

@@ -82,6 +82,8 @@ func (c *Change) Regressions() (found []Regression) {
 			r.Reason = c.After.Reason
 		case r.Result == diagnose.ResultCapacity && c.After.details().roomWarning != nil:
 			r.Reason = c.After.details().roomWarning.kind.Reason()
+		case r.Result == diagnose.ResultPending && c.After.IsRejected():
+			r.Result, r.Reason = diagnose.ResultDenied, diagnose.ReasonRejectedByAdmission
 		case r.Result == diagnose.ResultPending && schedulingFailure.Result != "":
 			r = schedulingFailure // report that conclusion instead of a plain Pending
 		}
@@ -240,7 +242,7 @@ func (c *Change) explain(editEffect string) {
 	case c.Causes(diagnose.ResultPending):
 		advice = &after.pending.Advice
 		c.Cause = after.pending.cause
-		c.LacksRoom = after.pending.isShortage && c.Cause.Kind != restart.CauseQuota
+		c.LacksRoom = after.pending.isShortage && !c.Cause.IsRejection()
 	case loss != "" && !c.Causes(diagnose.ResultDenied):
 		advice = &advise.Advice{Problem: loss}
 	case after.stale != nil && (c.Causes(diagnose.ResultStale) || c.isWorstCaused(diagnose.ResultOutside)):

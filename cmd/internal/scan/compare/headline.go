@@ -102,7 +102,11 @@ func (c *Change) effectsOnNewPod() (found effects) {
 
 	isPending := after.Pending != ""
 	wasPendingAnyway := before.Pending != "" && c.newlyPending() == ""
-	found.addIfChanged(wasPendingAnyway, isPending, "stay Pending")
+	stopped := before
+	if isPending {
+		stopped = after
+	}
+	found.addIfChanged(wasPendingAnyway, isPending, stopped.DescribeStop())
 	found.addIfChanged(before.Preempts != "", after.Preempts != "", "preempt other Pods")
 	if after.Unknown != "" && isEvaluated {
 		found = append(found, "possibly stay Pending")

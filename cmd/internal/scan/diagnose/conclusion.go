@@ -96,6 +96,8 @@ func outranks(a, b *Finding) bool {
 // failureOf returns ResultDenied or ResultPending if the Pods of a finding cannot run, and otherwise ResultRuns.
 func failureOf(f *Finding) Result {
 	switch result := f.Result(); {
+	case f.IsRejection(): // the policy is rarely its cause, so it must not hide a Pod that the policy keeps Pending
+		return ResultPending
 	case result == ResultDenied:
 		return ResultDenied
 	case result.isPending(), result == ResultStale: // a stale Pod is Pending too, and must outrank a note on why it is Pending
@@ -135,7 +137,7 @@ func predictWorkload(d *Diagnosis, w *admit.Workload) (worst *Finding, item *adm
 // None means that the new Pod would run, or that there is none.
 func predict(d *Diagnosis, it *admit.Item) Kind {
 	result := d.RestartOf(it)
-	obstacle := d.Obstacle(it).Kind
+	obstacle := d.Obstacle(it)
 	fits := result.Phase == restart.Running && d.UnreadVolumes[it.Object] == nil
 
 	// No Pod is built from the incomplete template of an operator's resource. Its Pods are predicted instead.
@@ -151,9 +153,11 @@ func predict(d *Diagnosis, it *admit.Item) Kind {
 		return DeniedLater
 	case wantsNoPods(result): // see checkDaemonNodes
 		return None
-	case obstacle == AwaitsAutoscaler:
+	case obstacle.IsRejection():
+		return Rejected
+	case obstacle.Kind == AwaitsAutoscaler:
 		return AwaitsAutoscaler
-	case obstacle == NoFit || obstacle == VolumeUnreachable || it.IsUnschedulable():
+	case obstacle.Kind == NoFit || obstacle.Kind == VolumeUnreachable || it.IsUnschedulable():
 		return Unschedulable
 	case it.Verdict == review.Unknown:
 		return VerdictUnknown

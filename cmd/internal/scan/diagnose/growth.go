@@ -42,7 +42,7 @@ func (g Growth) IsRefused() bool { return g.Event != nil && !g.Expected }
 
 // decideGrowth takes the first answer from the autoscalers' decisions, the NodePools and scalesFromZero.
 func decideGrowth(d *Diagnosis, failure *restart.Failure, limit nodelimit.Limit, events inventory.ScaleUps) Growth {
-	noNodeWouldHelp := failure.Cause.VolumeInUse || failure.Cause.LacksDriver || failure.Cause.Kind == restart.CauseQuota
+	noNodeWouldHelp := failure.Cause.VolumeInUse || failure.Cause.LacksDriver || failure.Cause.IsRejection()
 	if noNodeWouldHelp {
 		return Growth{}
 	}

@@ -19,6 +19,7 @@ const (
 
 	// What the earlier stages show, if no other finding explains it. These appear only in a Conclusion.
 	Unschedulable  // it has a Pending Pod, or its new Pod finds no node
+	Rejected       // a quota or another built-in admission plugin rejects its new Pod
 	VerdictUnknown // its verdict could not be determined
 	Unverified     // nothing shows that its new Pod would run
 

@@ -42,8 +42,8 @@ const (
 	// Fails on: `pending`.
 	ReasonDriverMissing review.Reason = "DriverMissing"
 
-	// ReasonMayStayPending means that a recreated Pod may not start at the moment, for example because its class or a
-	// quota is full.
+	// ReasonMayStayPending means that a recreated Pod may not start at the moment, for example because its class is
+	// full.
 	//
 	// The template's own constraints for the class may also keep it Pending. `adopt` also reports a Pod that may take
 	// capacity that another namespace needs. The finding also covers an idle workload that could not start, and a
@@ -94,10 +94,11 @@ const (
 	// Fails on: `unknown`, if it leaves the result unknown.
 	ReasonConstraintNotInTemplate review.Reason = "ConstraintNotInTemplate"
 
-	// ReasonRejectedByAdmission means that another admission plugin rejects the Pod.
+	// ReasonRejectedByAdmission means that a quota or another admission plugin rejects the Pod, so it is never created.
 	//
-	// In `impact`, the Pod violates the Pod Security level of its namespace, or its ServiceAccount does not exist. In
-	// `adopt` and `why`, a dry run shows that a plugin rejects the Pod once it has the constraints of its class.
+	// For example, the Pod exceeds a ResourceQuota or a LimitRange, or its PriorityClass does not exist. `impact` also
+	// checks the Pod Security level of its namespace, and that its ServiceAccount exists. In `adopt` and `why`, a dry
+	// run can show that a plugin rejects the Pod once it has the constraints of its class.
 	//
 	// Fails on: `denied`, only in `adopt` and `impact`.
 	ReasonRejectedByAdmission review.Reason = "RejectedByAdmission"

@@ -101,6 +101,9 @@ func findRemedies(d *Diagnosis) {
 
 // findRemedy runs the trials for a Pod or template whose new Pod finds no node. It leaves the taints to its caller.
 func findRemedy(d *Diagnosis, it *admit.Item) Remedy {
+	if d.Restarts.Of(it).Failure.Cause.IsRejection() { // no class or toleration gets the Pod created
+		return Remedy{}
+	}
 	if class := neededReservation(d, it); class != nil {
 		return Remedy{ByPolicy: true, Excluded: true, Forbidden: class}
 	}

@@ -52,6 +52,7 @@ var rules = map[Kind]struct {
 	MayBeOutside:      {ResultAttention, ReasonOutsideClass, Warning, Warning},
 
 	Unschedulable:  {ResultPending, corev1.PodReasonUnschedulable, Note, Note},
+	Rejected:       {ResultDenied, ReasonRejectedByAdmission, Note, Note},
 	VerdictUnknown: {ResultUnknown, inventory.ReasonUnread, Warning, Problem},
 	Unverified:     {ResultUnknown, ReasonSchedulingUnknown, Note, Note},
 
@@ -140,10 +141,19 @@ func (f *Fact) ruleKind() Kind {
 	return f.Kind
 }
 
+// IsRejection reports whether the simulation fails because the API server would not create the new Pod. Such a fact keeps
+// the severity of its Kind, but has the result and the reason of Rejected. A Pod that is Pending now is still Pending.
+func (f *Fact) IsRejection() bool {
+	return f.Kind == Rejected || f.Cause.IsRejection() && !f.Observed
+}
+
 // classify returns the reason and the severity of a fact.
 func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 	rule := rules[f.ruleKind()]
 	reason := rule.reason
+	if f.IsRejection() {
+		reason = Rejected.Reason()
+	}
 	switch f.Kind {
 	case Blocked:
 		reason = f.Item.Reason // that of the verdict
@@ -162,7 +172,12 @@ func classify(f *Fact, scenario *inventory.Scenario) (review.Reason, Severity) {
 func (k Kind) Reason() review.Reason { return rules[k].reason }
 
 // Result says what the finding means for the Pods of its workload.
-func (f *Finding) Result() Result { return rules[f.ruleKind()].result }
+func (f *Finding) Result() Result {
+	if f.IsRejection() {
+		return rules[Rejected].result
+	}
+	return rules[f.ruleKind()].result
+}
 
 // ByPolicy reports whether the policy is a cause of the finding.
 func (f *Finding) ByPolicy() bool {

@@ -22,7 +22,7 @@ import (
 type Cause struct {
 	Kind CauseKind `json:"kind"`
 	// Term is the taint as key=value:Effect, the Pod's own node constraints, the topology key, the
-	// resource or a missing CSI driver, depending on Kind.
+	// resource, a missing CSI driver or the rule of admission, depending on Kind.
 	Term string `json:"term,omitempty"`
 	// Detail is the explanation of the filter that rejected the most suitable node.
 	Detail string `json:"detail,omitempty"`
@@ -38,6 +38,8 @@ type Cause struct {
 	LacksDriver bool `json:"-"`
 	// Taints keep the Pod off all nodes that have enough of the resource in Term. Only CauseResource can have them.
 	Taints []string `json:"-"`
+	// MissingPriorityClass is set for a CauseAdmission if the Pod names a PriorityClass that does not exist.
+	MissingPriorityClass string `json:"-"`
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -56,7 +58,8 @@ const (
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
 	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even when it is empty
 	CauseQuota        CauseKind = "Quota"
-	CauseRollout      CauseKind = "Rollout" // the new Pods would fit if the old ones were deleted first
+	CauseAdmission    CauseKind = "Admission" // another built-in admission plugin rejects the Pod, such as Priority or LimitRanger
+	CauseRollout      CauseKind = "Rollout"   // the new Pods would fit if the old ones were deleted first
 	CauseOther        CauseKind = "Other"
 )
 
@@ -73,6 +76,11 @@ func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
 func (c *Cause) IsReportedLike(other *Cause) bool {
 	return other != nil && c.Kind == other.Kind && c.Term == other.Term && c.Detail == other.Detail &&
 		c.Fence == other.Fence && slices.Equal(c.Classes, other.Classes) && slices.Equal(c.Rivals, other.Rivals)
+}
+
+// IsRejection reports whether the API server would not create the Pod, which thus never becomes Pending. c may be nil.
+func (c *Cause) IsRejection() bool {
+	return c != nil && (c.Kind == CauseQuota || c.Kind == CauseAdmission)
 }
 
 // LacksSuitableNodes reports whether no node of the class matches the Pod's own constraints, volumes or requests,
@@ -112,6 +120,8 @@ func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.
 	// only the old Pods are in the way, unless the restart is Displaced: it then fails because of other workloads.
 	fitsWithoutOldPods := !result.Displaced && result.Pending+result.Conflicts == 0
 	switch {
+	case reason.Stage == placement.StageAdmission:
+		return CauseAdmission
 	case !slices.ContainsFunc(c.Nodes(), limit.Has):
 		return CauseNoNode
 	case reason.Stage == placement.StageQuota:
@@ -130,8 +140,8 @@ func causeKindOf(c *inventory.Cluster, limit nodelimit.Limit, reason *placement.
 func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limit, reason *placement.Reason, result *placement.RestartResult) *Cause {
 	c := NewCause(causeKindOf(admitted.Cluster, limit, reason, result), limit)
 	c.VolumeInUse = reason.Stage == "volume_restrictions"
+	const maxDetailBytes = 256
 	if c.Kind != CauseNoNode && c.Kind != CauseSelector {
-		const maxDetailBytes = 256
 		c.Detail = bounded.Shorten(reason.Summary(), maxDetailBytes)
 	}
 
@@ -140,6 +150,9 @@ func causeOf(admitted *admit.Admission, next admit.Replica, limit nodelimit.Limi
 		if len(reason.Short) > 0 {
 			c.Term = reason.Short[0].Resource
 		}
+	case CauseAdmission:
+		_, admission := admitted.AdmitNextPod(next, admit.WithPolicy)
+		c.Term, c.MissingPriorityClass = bounded.Shorten(admission.Rejected, maxDetailBytes), admission.MissingPriorityClass
 	case CauseSelector:
 		c.Term = constraints.Describe(withUnmatchedConstraints(admitted.NextPod(next, admit.WithoutPolicy), admitted.Cluster.Nodes(), limit))
 	case CauseVolume:

@@ -100,7 +100,7 @@ func (r *run) recordFailures(p *plan, result *placement.RestartResult) {
 
 		cause := causeOf(r.Admitted, next, r.Admitted.LimitOf(it), reason, result)
 		cause.Rivals = rivals
-		if p.trigger == Neighbour && cause.Kind != CauseQuota {
+		if p.trigger == Neighbour && !cause.IsRejection() {
 			cause.Kind = CauseRollout // only its surge Pod lacks room
 		}
 

@@ -73,7 +73,7 @@ func (a *answer) addProblem(workload objectName, reason, severity, message strin
 	switch reason {
 	case "MayLackRoom":
 		note(a.capacity, workload, message)
-	case "PendingInClass", "VolumeOutsideClass", "NoNodeInClass", "MayStayPending":
+	case "PendingInClass", "VolumeOutsideClass", "NoNodeInClass", "MayStayPending", "RejectedByAdmission":
 		note(a.pending, workload, message)
 		if isWarning && strings.Contains(message, "whatever its class") {
 			a.pendingBefore[workload.key()] = true

@@ -36,7 +36,9 @@ func (r *Report) blocked() bool {
 // hasDeniedWorkload reports whether the scan concludes that a workload is denied. An Event can show a denial
 // even if every verdict admits the workload.
 func (r *Report) hasDeniedWorkload() bool {
-	return slices.ContainsFunc(r.Audit.Workloads, func(w *scan.WorkloadRecord) bool { return w.Conclusion.Result == diagnose.ResultDenied })
+	return slices.ContainsFunc(r.Audit.Workloads, func(w *scan.WorkloadRecord) bool {
+		return w.Conclusion.Result == diagnose.ResultDenied && !isRejectedAnyway(w.Conclusion)
+	})
 }
 
 // awaitsOtherNamespace reports whether a release in another namespace is changing the class of Pods
@@ -60,7 +62,17 @@ func (r *Report) stopsPods(c scan.Conclusion) bool {
 	if c.Reason == diagnose.ReasonNoNodeInClass {
 		return !r.allowEmptyClass
 	}
-	return c.Result == diagnose.ResultPending || c.Reason == diagnose.ReasonRejectedByAdmission
+	return c.Result == diagnose.ResultPending || isRejectedForClass(c)
+}
+
+// isRejectedForClass reports whether another admission plugin rejects a Pod because of the policy.
+func isRejectedForClass(c scan.Conclusion) bool {
+	return c.Reason == diagnose.ReasonRejectedByAdmission && c.ByPolicy
+}
+
+// isRejectedAnyway reports whether a quota or another admission plugin rejects a Pod with or without its class.
+func isRejectedAnyway(c scan.Conclusion) bool {
+	return c.Reason == diagnose.ReasonRejectedByAdmission && !c.ByPolicy
 }
 
 // hasRiskyRestart reports whether a restart is not known to be safe, for a reason that --force overrides.
@@ -70,7 +82,7 @@ func (r *Report) hasRiskyRestart() bool {
 
 // isRisk reports whether a finding means that a restart may fail or preempt other Pods.
 func isRisk(c scan.Conclusion) bool {
-	return c.Result == diagnose.ResultMayStayPending || c.Result == diagnose.ResultPreempts || c.Result == diagnose.ResultUnknown
+	return c.Result == diagnose.ResultMayStayPending || c.Result == diagnose.ResultPreempts || c.Result == diagnose.ResultUnknown || isRejectedAnyway(c)
 }
 
 // hasProblem reports whether matches accepts one of the findings that have the severity of a problem.

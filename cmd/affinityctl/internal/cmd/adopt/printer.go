@@ -212,7 +212,7 @@ func (r *Report) firstObstacle() string {
 	// that replaces the general one for Pending Pods.
 	case problems[diagnose.ReasonVolumeOutsideClass] > 0:
 		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
-	case problems[diagnose.ReasonPendingInClass] > 0 && !r.hasEmptyClass(), problems[diagnose.ReasonRejectedByAdmission] > 0:
+	case problems[diagnose.ReasonPendingInClass] > 0 && !r.hasEmptyClass(), r.hasProblem(isRejectedForClass):
 		return "First fix the problems listed above, which apply in any mode"
 	case r.hasEmptyClass():
 		return "First add nodes to the classes listed above, or name other classes. If their node pools scale from zero, add --allow-empty-class"

@@ -133,7 +133,7 @@ func (e *entry) describeHarmless() string {
 	case wasPending && e.Result == diagnose.ResultPending && !e.Observed: // another of its new Pods finds no node
 		return "new Pods would still stay Pending"
 	case wasPending:
-		return "new Pods would no longer stay Pending"
+		return "new Pods would no longer " + before.DescribeStop()
 	case before.Outside && !after.Outside:
 		return "would no longer run outside its class"
 	case after.Prefers != before.Prefers && after.Prefers != "":

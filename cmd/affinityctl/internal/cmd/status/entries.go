@@ -109,7 +109,7 @@ func isStopped(w *scan.WorkloadRecord) bool {
 	if w == nil {
 		return false
 	}
-	isDenied := w.Conclusion.Result == diagnose.ResultDenied && conclusion.Fails(w.Conclusion)
+	isDenied := w.Conclusion.Result == diagnose.ResultDenied && (conclusion.Fails(w.Conclusion) || w.Observed.Missing > 0)
 	return isDenied || describe.HasPendingPods(w)
 }
 

@@ -135,7 +135,7 @@ func (r *Report) addBlocked(c *Check, scanned *scan.Scan) {
 // addOtherConclusions adds two kinds of finding that addBlocked and addProblems leave out:
 //
 //   - verdicts that block no Pod now;
-//   - Pods that find no node, for a reason that may not be the policy.
+//   - Pods that find no node or are rejected, for a reason that may not be the policy.
 func addOtherConclusions(c *Check, scanned *scan.Scan) {
 	for _, record := range scanned.Workloads {
 		for _, f := range record.Findings {
@@ -144,7 +144,10 @@ func addOtherConclusions(c *Check, scanned *scan.Scan) {
 				c.add(workloadFinding(record, record.Object, f.Reason, f.Conclusion()))
 			}
 		}
-		if record.Conclusion.Reason == corev1.PodReasonUnschedulable {
+
+		reason := record.Conclusion.Reason
+		isStopped := reason == corev1.PodReasonUnschedulable || reason == diagnose.ReasonRejectedByAdmission
+		if isStopped && !slices.ContainsFunc(record.Findings, func(f *scan.Problem) bool { return f.Reason == reason }) {
 			note := record.Conclusion
 			note.Severity = diagnose.Note // the workload's other findings are listed with their own severities
 			c.add(workloadFinding(record, record.Object, note.Reason, note))
