@@ -73,7 +73,8 @@ func evictJobPods(name string, job *batchv1.Job, pods []*corev1.Pod, exitCode in
 		case failures.jobLoss.Fails && (wouldBeReplaced || countsTowardsMaxFailedIndexes):
 			losses[i] = failures.jobLoss
 		case wouldBeReplaced && isFinishedWorkQueue:
-			losses[i].Unreplaced = fmt.Sprintf("%s is a work queue, and creates no more Pods now that one has succeeded; the Pod's present work is lost", name)
+			losses[i].Unreplaced = fmt.Sprintf("%s is a work queue, and creates no more Pods now that one has succeeded", name)
+			losses[i].LosesWork = pods[i].DeletionTimestamp == nil // a terminating Pod ends without the eviction too
 		}
 	}
 	return losses

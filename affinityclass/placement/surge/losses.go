@@ -17,6 +17,7 @@ type Loss struct {
 	Task       bool   // it belongs to a Job or workflow, so its work so far is lost
 	Unreplaced string // why its controller creates no replacement
 	Fails      bool   // its Job or workflow fails
+	LosesWork  bool   // its Job goes on without it, and no other Pod repeats its work
 	Doubt      string // set if there may be no replacement
 }
 

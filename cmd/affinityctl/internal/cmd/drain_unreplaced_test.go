@@ -169,3 +169,27 @@ func TestEmptyDir_LossIsReportedByDrainAndMaintain(t *testing.T) {
 		}
 	}
 }
+
+func TestWorkQueue_LossIsReportedByDrainAndMaintain(t *testing.T) {
+	t.Parallel()
+	job := func(metadata, spec, status string) string {
+		return running("Job", metadata, cpu("1")) + controller("Job", cpu("1"), spec, status)
+	}
+	for _, tt := range []struct {
+		name, objects string
+		losesWork     bool
+	}{
+		{"another Pod has succeeded", job("", "parallelism: 2", "succeeded: 1"), true},
+		{"no Pod has succeeded", job("", "parallelism: 2", ""), false},
+		{"the Job counts completions", job("", "parallelism: 2, completions: 2", "succeeded: 1"), false},
+		{"the Pod is terminating", job(terminating, "parallelism: 2, podReplacementPolicy: Failed", "succeeded: 1"), false},
+	} {
+		snapshot := threeNodes + namespace("shop", "", "") + tt.objects
+		for _, command := range []string{"drain", "maintain", "maintain -o script --image example.com/pause:3"} {
+			code, out, _ := clitest.Invoke(t, snapshot, append(strings.Fields(command), "n1", "--snapshot", "-")...)
+			if code != 0 || strings.Contains(out, "work in progress") != tt.losesWork {
+				t.Errorf("%s, %s: exit code %d, want the loss: %t:\n%s", tt.name, command, code, tt.losesWork, out)
+			}
+		}
+	}
+}

@@ -193,11 +193,13 @@ func UnreadCauses(notes []string) []output.Cause {
 	})
 }
 
+var awaitCompletion = userFix("cordon its node, and wait until the Pod has finished")
+
 // Cause describes the loss of the Pod.
 func (u Unreplaced) Cause() output.Cause {
 	if u.Fails {
 		cause := PodCause(output.Blocking, ReasonNotReplaced, u.Pod, u.Why)
-		cause.Fixes = userFix("cordon its node, and wait until the Pod has finished")
+		cause.Fixes = awaitCompletion
 		return cause
 	}
 	return PodCause(output.Harmless, ReasonNotReplaced, u.Pod, "no other node is needed, because "+u.Why)

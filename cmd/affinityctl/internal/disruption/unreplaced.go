@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // Unreplaced is a Pod that a drain evicts and that needs no place on another node.
@@ -18,16 +19,33 @@ type Unreplaced struct {
 	Why   string `json:"why"`
 	// EmptyDir is true if the Pod has an emptyDir volume, whose data the eviction deletes.
 	EmptyDir bool `json:"emptyDir,omitempty"`
+	// LosesWork is true if its Job goes on without it, and no other Pod repeats its work.
+	LosesWork bool `json:"losesWork,omitempty"`
 }
 
 func newUnreplaced(pod *corev1.Pod, loss surge.Loss) Unreplaced {
 	return Unreplaced{
-		Pod:      client.ObjectKeyFromObject(pod).String(),
-		Node:     pod.Spec.NodeName,
-		Fails:    loss.Fails,
-		Why:      cmp.Or(loss.Unreplaced, "it runs only on this node"),
-		EmptyDir: hasEmptyDir(pod),
+		Pod:       client.ObjectKeyFromObject(pod).String(),
+		Node:      pod.Spec.NodeName,
+		Fails:     loss.Fails,
+		Why:       cmp.Or(loss.Unreplaced, "it runs only on this node"),
+		EmptyDir:  hasEmptyDir(pod),
+		LosesWork: loss.LosesWork,
 	}
+}
+
+// WorkLosses describes the Pods whose work an eviction discards. Like a loss of emptyDir data, that is a warning which
+// does not stop the drain.
+func WorkLosses(pods []Unreplaced) []output.Entry {
+	var losses []output.Cause
+	for _, pod := range pods {
+		if pod.LosesWork {
+			loss := PodCause(output.Uncertain, ReasonNotReplaced, pod.Pod, "work in progress is lost, because "+pod.Why)
+			loss.Fixes = awaitCompletion
+			losses = append(losses, loss)
+		}
+	}
+	return output.MapSlice(output.MergeCauses(losses), output.Cause.Entry)
 }
 
 // LosesData says what an eviction does to a Pod with an emptyDir volume.

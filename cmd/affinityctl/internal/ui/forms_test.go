@@ -280,6 +280,24 @@ func TestDrain_LossOfDataIsNotGreen(t *testing.T) {
 	}
 }
 
+func TestDrain_LossOfWorkIsNotGreen(t *testing.T) {
+	handler := serveTwoPools(t, `{apiVersion: v1, kind: Pod, spec: {nodeName: spare-1, containers: [{name: a}]},
+  metadata: {name: queue-1, namespace: shop, ownerReferences: [{apiVersion: batch/v1, kind: Job, name: queue, uid: q, controller: true}]}}
+---
+{apiVersion: batch/v1, kind: Job, metadata: {name: queue, namespace: shop, uid: q},
+  spec: {parallelism: 2, template: {spec: {containers: [{name: a}]}}}, status: {active: 1, succeeded: 1}}
+---
+{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: none, namespace: shop}}`)
+	for _, nodes := range []string{"spare-1", "spare-1,general-3"} {
+		page := call(handler, http.MethodGet, "/drain?node="+nodes, "", nil).Body.String()
+		for _, want := range []string{`class="headline warned"`, "can go ahead", "work in progress is lost"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("%s lacks %q: %s", nodes, want, page)
+			}
+		}
+	}
+}
+
 func TestImpact_MissingTargetIsNotFound(t *testing.T) {
 	handler := serveTwoPools(t)
 	for query, want := range map[string]string{

@@ -37,7 +37,7 @@ func (r *Report) manifestComments() string {
 	var p output.SummaryPrinter
 	p.Line(0, r.Summary.Headline)
 	p.Causes(r.Summary.Causes)
-	p.Entries(r.describeDataLoss()...)
+	p.Entries(r.describeLosses()...)
 	p.Notes(r.Summary.Notes)
 	return output.Comments(p.String())
 }

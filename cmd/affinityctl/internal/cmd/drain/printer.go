@@ -14,18 +14,18 @@ import (
 
 // Answer returns the wording of the report for the web UI.
 func (r *Report) Answer() output.Answer {
-	return r.Summary.Answer(slices.Concat(r.describeDataLoss(), r.describeDestinations(), r.describePlaceholder())...)
+	return r.Summary.Answer(slices.Concat(r.describeLosses(), r.describeDestinations(), r.describePlaceholder())...)
 }
 
 // Text formats the answer and its causes, and then the placeholder, wrapped to width.
 func (r *Report) Text(width int) string {
 	p := &output.SummaryPrinter{Width: width}
 	p.Line(0, r.Summary.Headline)
-	if len(r.Summary.Causes)+len(r.Elsewhere)+len(r.Machines) > 0 {
+	if len(r.Summary.Causes)+len(r.Unreplaced)+len(r.Elsewhere)+len(r.Machines) > 0 {
 		p.Line(0, "")
 	}
 	p.Causes(r.Summary.Causes)
-	p.Entries(r.describeDataLoss()...)
+	p.Entries(r.describeLosses()...)
 	p.Entries(r.describeDestinations()...)
 
 	if placeholder := r.describePlaceholder(); len(placeholder) > 0 {
@@ -36,13 +36,14 @@ func (r *Report) Text(width int) string {
 	return p.String()
 }
 
-// describeDataLoss names the Pods that lose data. That is not among the causes, because it does not stop the drain.
-func (r *Report) describeDataLoss() []output.Entry {
-	if len(r.EmptyDir) == 0 {
-		return nil
+// describeLosses names the Pods that lose work or data. They are not among the causes, because they do not stop the drain.
+func (r *Report) describeLosses() []output.Entry {
+	entries := disruption.WorkLosses(r.Unreplaced)
+	if len(r.EmptyDir) > 0 {
+		loss := output.Cause{Severity: output.Uncertain, Kind: "Pod", Names: r.EmptyDir, Problem: disruption.LosesData}
+		entries = append(entries, loss.Entry())
 	}
-	loss := output.Cause{Severity: output.Uncertain, Kind: "Pod", Names: r.EmptyDir, Problem: disruption.LosesData}
-	return []output.Entry{loss.Entry()}
+	return entries
 }
 
 // describeDestinations says where the Pods and Machines go that no cause names.

@@ -26,11 +26,14 @@ func (r *Report) findCauses(sim *surge.Report, predictor *disruption.Predictor, 
 		previews[place.Pod.String()] = place.Preview
 	}
 
+	// describeLosses reports the Pods that lose their work.
+	unreplaced := slices.DeleteFunc(slices.Clone(r.Unreplaced), func(pod disruption.Unreplaced) bool { return pod.LosesWork })
+
 	return slices.Concat(
 		output.MapSlice(r.Unmanaged, disruption.UnmanagedCause),
 		ofPlaces,
 		disruption.PreemptionCauses(previews),
-		output.MapSlice(r.Unreplaced, disruption.Unreplaced.Cause),
+		output.MapSlice(unreplaced, disruption.Unreplaced.Cause),
 		output.MapSlice(r.Budgets, disruption.Budget.Cause),
 		disruption.UnreadCauses(unread),
 	)

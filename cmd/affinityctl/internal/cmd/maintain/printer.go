@@ -85,6 +85,9 @@ func (s *Step) describe(number int) output.Entry {
 	if len(s.Unreplaced) > 0 {
 		add(output.Harmless, output.ListBetween(notReplaced+": ", output.MapSlice(s.Unreplaced, func(p disruption.Unreplaced) string { return p.Pod }), ""))
 	}
+	for _, loss := range disruption.WorkLosses(s.Unreplaced) {
+		add(loss.Severity, loss.Heading)
+	}
 	if pods := s.emptyDirPods(); len(pods) > 0 {
 		add(output.Uncertain, output.ListBetween(disruption.LosesData+": ", pods, ""))
 	}
