@@ -85,6 +85,22 @@ Pod shop/mq-0: no other node fits
 	}
 }
 
+func TestMaintain_WholeClassWhosePodsFit(t *testing.T) {
+	t.Parallel()
+	racks, err := os.ReadFile(clitest.RackSnapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(racks) +
+		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
+	for _, flags := range []string{"", "-o json", "--rolling -o json"} {
+		code, out, errs := clitest.Invoke(t, text, append([]string{"maintain", "--class", "first", "-f", "-", "--require-absorb=false"}, strings.Fields(flags)...)...)
+		if code != 0 || strings.Contains(out, "every node of AffinityClass") {
+			t.Errorf("%q: exit code %d, want 0 and no note about the class:\n%s%s", flags, code, out, errs)
+		}
+	}
+}
+
 // editedSnapshot returns the rack snapshot with the given old and new pairs replaced.
 func editedSnapshot(t *testing.T, pairs ...string) string {
 	t.Helper()

@@ -101,7 +101,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		rollingNotes = []string{"more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance"}
 	}
 	removedTaints := findRemovedTaints(q)
-	classNotes := emptiedClassNotes(read, nodes.names)
+	classNotes := emptiedClassNotes(read, nodes.names, plan)
 	notes := slices.Concat(inputNotes, predictor.Notes(), limitNotes, objects.pendingNotes(plan.Competing), classNotes, rollingNotes,
 		stayingTaintNotes(q, plan), removedTaintNotes(removedTaints))
 
@@ -114,9 +114,6 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		s.rolling = newReport(plan.IfRolling, predictor, o.Parallel, nil, nil, nil)
 	}
 	report.Summary = s.summarize(unread)
-	if o.Rolling {
-		classNotes = nil // the waiting nodes of the class take its Pods
-	}
 	report.Summary.Notes = append(s.placeholderNotes(),
 		output.NewNotes(classNotes, removedTaintNotes(removedTaints), limitNotes, admissionNotes(plan), inputNotes, predictor.Remarks())...)
 	return report, nil

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apilabels "k8s.io/apimachinery/pkg/labels"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -106,8 +107,18 @@ func (o *Options) nodesMatching(nodes []*corev1.Node) ([]*corev1.Node, error) {
 	return found, nil
 }
 
-// emptiedClassNotes returns a note for each class whose nodes are all in the plan.
-func emptiedClassNotes(read *state.State, names []string) []string {
+// emptiedClassNotes returns a note for each class whose nodes are all in the plan, if a Pod on one of them finds no
+// other node. Otherwise the plan has a node for each Pod, for example one whose maintenance is over.
+func emptiedClassNotes(read *state.State, names []string, plan *maintenance.Plan) []string {
+	hasUnplacedPod := map[string]bool{} // by node
+	for i := range plan.Steps {
+		for _, place := range plan.Steps[i].Places {
+			if !place.Machine && !isPlaced(&place) {
+				hasUnplacedPod[place.From] = true
+			}
+		}
+	}
+
 	var notes []string
 	nodes := state.Objects[*corev1.Node](read, state.Node)
 	for _, name := range read.Policy().Names() {
@@ -118,8 +129,9 @@ func emptiedClassNotes(read *state.State, names []string) []string {
 
 		members := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })
 		hasNodeOutsidePlan := slices.ContainsFunc(members, func(n *corev1.Node) bool { return !slices.Contains(names, n.Name) })
-		if len(members) > 0 && !hasNodeOutsidePlan {
-			notes = append(notes, fmt.Sprintf("the plan includes every node of AffinityClass %s, so its Pods have no other node to go to", name))
+		isBlocked := slices.ContainsFunc(members, func(n *corev1.Node) bool { return hasUnplacedPod[n.Name] })
+		if isBlocked && !hasNodeOutsidePlan {
+			notes = append(notes, fmt.Sprintf("the plan includes every node of AffinityClass %s, so that class has no spare node for the Pods that cannot move", name))
 		}
 	}
 	return notes
