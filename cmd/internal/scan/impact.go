@@ -152,6 +152,7 @@ func (sc *Scanner) compareWith(ctx context.Context, before *baseline, p proposal
 	reported := sc.selectReported(changed.inventory, after)
 	differences := compare.Run(compare.Sides{Before: before.side, After: side, Subjects: reported, Accounts: before.accounts, Nodes: change.Nodes})
 	result := &comparison{remarks: changed.remarks, after: after, differences: differences, openings: sc.findOpenings(before.side.Access, p.changes)}
+	result.notes = append(result.notes, describeRedeliveries(after.admitted, changed.redelivered)...)
 	for _, unread := range differences.Unread {
 		result.notes = append(result.notes, unread.Error())
 	}

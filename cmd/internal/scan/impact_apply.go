@@ -8,6 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // This file applies a proposal to the input of a scan, so that PredictChange (impact.go) can scan the result.
@@ -21,10 +22,11 @@ type changedCluster struct {
 
 // remarks is what a report has to say about a proposal, apart from its effect on each object.
 type remarks struct {
-	rejected []string           // why the API server would reject a part of it
-	caveats  []string           // what the prediction assumes
-	notes    []string           // what could not be determined
-	rollouts []inventory.Object // the workloads whose rollout it starts
+	rejected    []string           // why the API server would reject a part of it
+	caveats     []string           // what the prediction assumes
+	notes       []string           // what could not be determined
+	rollouts    []inventory.Object // the workloads whose rollout it starts
+	redelivered []*lineage.Object  // the releases whose chart gets another class
 }
 
 func (r *remarks) add(other remarks) {
@@ -32,6 +34,7 @@ func (r *remarks) add(other remarks) {
 	r.caveats = append(r.caveats, other.caveats...)
 	r.notes = append(r.notes, other.notes...)
 	r.rollouts = append(r.rollouts, other.rollouts...)
+	r.redelivered = append(r.redelivered, other.redelivered...)
 }
 
 // applyProposal modifies the State, and returns a new Evaluator and Inventory for it. A HelmRelease or workload first

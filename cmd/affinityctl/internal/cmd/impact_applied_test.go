@@ -59,7 +59,7 @@ func TestImpact_Predictions(t *testing.T) {
 		{"turning injection off", injected, shop("labels: {affinity.cozystack.io/inject: 'false'}"), "db-0", "Denied ContractBroken dc1", 1, 0},
 		{"another default under injection", injected, shop("annotations: {affinity.cozystack.io/default-class: dc2}"), "db-0", "Allowed ContractKept dc2 injected outside", 0, 0},
 		{"a release leaves its volume behind", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1 pending", 1, 0},
-		{"a release can reach its volume", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc1, dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1", 0, 0},
+		{"a release can reach its volume", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc1, dc2")), release("dc1"), "db-0", "Allowed ClassChanging dc1", 1, 0},
 		{"a release names a missing class", deny(clitest.Release("dc2", "", clitest.Ready), member, clitest.VolumeIn("dc2")), release("dc9"), "db-0", "", 1, 1},
 		{"a new release", deny(free), strings.Replace(release("dc1"), "metadata:", "spec: {interval: 5m}, metadata:", 1), "app", "Allowed ClassDerived dc1", 1, 0},
 		{"a workload changes only its annotation", deny(annotated, clitest.VolumeIn("dc1, dc2")), workload("db", ""), "db-0", "Denied ContractBroken dc1 outside", 1, 0},
@@ -91,7 +91,7 @@ func TestImpact_Predictions(t *testing.T) {
 						}
 					}
 				}
-				isUnrendered := tt.name == "a new release"
+				isUnrendered := strings.Contains(tt.change, "HelmRelease") && tt.rejected == 0
 				if got != tt.want || code != tt.code || len(report.Rejected) != tt.rejected || (len(report.Notes) > 0) != isUnrendered {
 					t.Errorf("%s: got %q and exit code %d, want %q and %d: %+v", from[0], got, code, tt.want, tt.code, report)
 				}
@@ -124,6 +124,30 @@ func TestImpact_ReleaseThatIsNotRendered(t *testing.T) {
 		code, out, errs := clitest.Invoke(t, tt.change, "impact", "-f", "-", "--snapshot", snapshot)
 		if code != tt.code || !strings.Contains(out, tt.want) {
 			t.Errorf("%s: exit status %d, want %d and %q:\n%s%s", name, code, tt.code, tt.want, out, errs)
+		}
+	}
+}
+
+func TestImpact_ClassChangeOfRelease(t *testing.T) {
+	t.Parallel()
+	const unknown, moves, fails = "Could not determine", "The change passes with warnings", "The change fails the check"
+	release := func(form, class string) string {
+		return "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {values: {affinityClass: " + class + "}}, status: {" + clitest.Ready + "}, " +
+			"metadata: {name: app, namespace: shop, uid: app, generation: 2, labels: {apps.cozystack.io/affinity-class: dc1}, " +
+			"annotations: {affinity.cozystack.io/class-source: explicit, affinity.cozystack.io/delivery: " + form + "}}}"
+	}
+	for name, tt := range map[string]struct{ namespace, form, template, want string }{
+		"delivered":                 {clitest.DenyingWithoutInjection, "postRenderer", inDC1, unknown},
+		"delivered, with injection": {clitest.Injecting, "postRenderer", inDC1, unknown},
+		"the chart ignores it":      {clitest.Injecting, "scheduling", "", moves},
+		"injected":                  {clitest.Injecting, "pod", "", moves},
+		"injected, but pinned":      {clitest.Injecting, "pod", inDC1, fails},
+		"set by hand":               {clitest.DenyingWithoutInjection, "none", inDC1, fails},
+	} {
+		workload := clitest.StatefulSet(clitest.InRelease, tt.template, tt.template, "n1")
+		snapshot := clitest.WriteFile(t, clitest.TwoZones(tt.namespace, "", release(tt.form, "dc1"), workload))
+		if _, out, errs := clitest.Invoke(t, release(tt.form, "dc2"), "impact", "-f", "-", "--snapshot", snapshot); !strings.HasPrefix(out, tt.want) {
+			t.Errorf("%s: want %q:\n%s%s", name, tt.want, out, errs)
 		}
 	}
 }

@@ -92,6 +92,13 @@ func (r *Admission) IsRedelivered(it *Item) bool {
 	return len(previous) > 0 || len(next) > 0
 }
 
+// ReliesOnChart reports whether the next Pod of a Pod or template is admitted on the assumption that its chart follows
+// another class. That is not so if it gets the class by injection, or if the webhook is not called for it.
+func (r *Admission) ReliesOnChart(it *Item) bool {
+	previous, next := r.redelivery(it.NextPodSource())
+	return it.Governed && len(previous)+len(next) > 0
+}
+
 // NextPod returns the next Pod of a replica, which the caller may modify. For the template of a DaemonSet,
 // it returns the Pod by which the controller chooses the nodes.
 func (r *Admission) NextPod(replica Replica, with Variant) *corev1.Pod {
