@@ -79,9 +79,9 @@ func TestEtcd_Restarts(t *testing.T) {
 	creates.checkStoredPods(t, cached)
 }
 
-// Without the API server, Pods with cached owners are still admitted, but none is denied on
-// cached data. A restarting API server briefly lacks its RBAC rules and CRDs, so its Forbidden
-// and NotFound errors must not become verdicts.
+// Without the API server, Pods with cached owners are still admitted at first, but none is denied on
+// cached data. After 15 seconds, the replica gives no verdict. A restarting API server briefly lacks its
+// RBAC rules and CRDs, so its Forbidden and NotFound errors must not become verdicts.
 func TestAPIServer_Restarts(t *testing.T) {
 	mainServer().requireNoRestart(t)
 	namespace := createTwoClassNamespace(t, "api-gone")
@@ -112,9 +112,9 @@ func TestAPIServer_Restarts(t *testing.T) {
 		l.waitUntilHealthy(t)
 		l.stop()
 	}
-	warm.checkInvariants(t)
-	uncached.checkInvariants(t, denied(http.StatusServiceUnavailable))
-	back.checkInvariants(t, denied(http.StatusServiceUnavailable))
+	warm.checkInvariants(t, noResponse)
+	uncached.checkInvariants(t, noResponse, denied(http.StatusServiceUnavailable))
+	back.checkInvariants(t, noResponse, denied(http.StatusServiceUnavailable))
 	creates.checkInvariants(t, apiServerError, webhookUnreachable, denied(http.StatusServiceUnavailable))
 	creates.checkStoredPods(t, cached)
 }

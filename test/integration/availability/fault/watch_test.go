@@ -3,6 +3,7 @@ package fault_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -30,12 +31,13 @@ func (f *apiProxy) failResource(resource string) {
 	})
 }
 
-// affinity_watch_age_seconds must single out the resource whose watch has stopped.
+// affinity_watch_age_seconds must single out the resource whose watch has stopped. The watch of the Namespaces stands for
+// the connection, so without it the other watches pause, and the replica is not ready.
 func TestWatch_StoppedWatchShowsInMetrics(t *testing.T) {
 	t.Parallel()
 	f := newAPIProxy(t)
 	s := startReplica(t, "stopped", f.options(t))
-	resources := []string{"affinityclasses", "affinityexemptions", "tenants", "namespaces", "helmreleases"}
+	resources := []string{"affinityclasses", "affinityexemptions", "tenants", "helmreleases"}
 	older := func(than, resource string) error {
 		series := s.scrape(t)
 		age := func(of string) float64 { return series[fmt.Sprintf(`affinity_watch_age_seconds{resource=%q}`, of)] }
@@ -47,10 +49,17 @@ func TestWatch_StoppedWatchShowsInMetrics(t *testing.T) {
 	for i, resource := range resources {
 		f.failResource(resource)
 		f.CloseClientConnections()
-		for _, other := range append(resources[:i:i], resources[i+1:]...) { // This includes the previous resource, which must recover.
+		for _, other := range slices.Concat(resources[:i], resources[i+1:], []string{"namespaces"}) { // This includes the previous resource, which must recover.
 			harness.Eventually(t, func() error { return older(other, resource) })
 		}
 	}
+
+	f.failResource("namespaces")
+	f.CloseClientConnections()
+	harness.Holds(t, "the replica is not ready", func() bool {
+		code, _ := s.probe(t, "/readyz/connection")
+		return code == http.StatusInternalServerError
+	})
 }
 
 // A restarted replica keeps its address, so it can get requests before it is ready. It must not
