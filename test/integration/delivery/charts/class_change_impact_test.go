@@ -63,6 +63,7 @@ func TestClassChange_AgreesWithImpact(t *testing.T) {
 			objects.Must(t, unstructured.SetNestedField(object.Object, "dc1", classField...))
 			create(t, namespace, object)
 			r.awaitRunningIn(t, "dc1")
+			r.awaitSettled(t) // the Pods can run before Flux has finished
 
 			objects.Must(t, world.Client.Get(t.Context(), client.ObjectKeyFromObject(object), object))
 			original := object.DeepCopy()
