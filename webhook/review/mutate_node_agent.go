@@ -37,7 +37,7 @@ func (r *Reviewer) correctNodeAgent(ctx context.Context, req *gather.Request, st
 
 // correctionForTeam is correctNodeAgent for a sender without cluster-wide permissions.
 //
-// A stored node agent stays one. Whoever may edit it can already run code in its Pods, and an ordinary DaemonSet would lose
+// A stored node agent stays one. Anyone who may edit it can already run code in its Pods, and an ordinary DaemonSet would lose
 // its Pods on reserved nodes at once.
 func (r *Reviewer) correctionForTeam(ctx context.Context, req *gather.Request, stored *Pod, object, old []byte) (agentCorrection, error) {
 	if !req.IsDaemonSetTemplate() || !req.Pod.Spec.Host {
