@@ -143,10 +143,10 @@ func TestDefaultClass_ExistingClaims(t *testing.T) {
 		"dynamic volumes, all outside":      {objects: append(claim("", "storageClassName: late"), disk("old", "spare", "storageClassName: late")), required: true},
 
 		"a reserved volume outside":            {objects: append(claim("", ""), disk("kept", "spare", reserved+"}"))},
-		"a reserved volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+"}")}},
+		"a reserved volume, and no claim yet":  {objects: []string{disk("kept", "general", reserved+"}")}, required: true},
 		"a volume that is being bound outside": {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: new}"))},
 		"a released volume":                    {objects: append(claim("uid: new", ""), disk("kept", "spare", reserved+", uid: old}")), required: true},
-		"a released volume, and no claim yet":  {objects: []string{disk("kept", "spare", reserved+", uid: old}")}},
+		"a released volume, and no claim yet":  {objects: []string{disk("kept", "general", reserved+", uid: old}")}},
 		"a volume for another namespace":       {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: other, name: data}")), required: true},
 		"a volume for another claim":           {objects: append(claim("", ""), disk("kept", "spare", "claimRef: {namespace: shop, name: logs}")), required: true},
 
