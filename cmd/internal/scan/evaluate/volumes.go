@@ -25,7 +25,9 @@ func newVolumeCache(s *state.State, objects inventory.Objects) *volumes.Cache {
 
 	cache := &volumes.Cache{}
 	cache.List = func(ctx context.Context, kind schema.GroupKind, namespace string, visit func(*manifest.Document) error) error {
-		if len(files[kind]) == 0 && (kind == state.PersistentVolumeClaim || s.Count(kind) == 0) {
+		// The State has all claims of checked manifests. Beside a snapshot, it may have only those that a change adds.
+		stateMayHaveAll := !isFiles || kind != state.PersistentVolumeClaim
+		if len(files[kind]) == 0 && (!stateMayHaveAll || s.Count(kind) == 0) {
 			return &state.Unread{Kind: kind, Reason: fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)}
 		}
 		return files.List(ctx, kind, namespace, visit)
