@@ -88,7 +88,8 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, termsNamespace string) *Cycle {
 // isDaemonPod reports whether the request is the Pod of a DaemonSet.
 func isDaemonPod(r *podinfo.PodInfo) bool { return r.Daemon.Set != "" }
 
-// Vacant returns a copy of the cycle that treats all resources as free.
+// Vacant returns a copy of the cycle that treats all resources as free, as on a new node. That has the same DaemonSets,
+// so their Pods still count, except against another DaemonSet.
 func (c *Cycle) Vacant() *Cycle {
 	vacant := *c
 	vacant.Idle = true
@@ -113,6 +114,8 @@ var noLoad Load
 func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 	self := c.replacedOn(n)
 	switch {
+	case c.Idle && !isDaemonPod(c.Pod) && (self == nil || !self.isOfDaemonSet()):
+		return &n.daemons
 	case c.Idle:
 		return &noLoad
 	case self == nil && c.Pod.Kind == podinfo.Pod:

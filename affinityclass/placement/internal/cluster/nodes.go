@@ -41,6 +41,7 @@ type nodeResources struct {
 
 type nodeDetails struct {
 	machines                  Load  // total of the Machines on the node
+	daemons                   Load  // the part of pods that belongs to DaemonSets
 	stopped                   int64 // number of those Machines that are powered off
 	Taints                    []v1.Taint
 	ports                     map[podinfo.HostPort][]*Placed
@@ -69,6 +70,9 @@ func (n *NodeInfo) add(p *Placed) {
 	if p.Extra == nil {
 		return
 	}
+	if p.isOfDaemonSet() {
+		n.daemons.add(&p.Usage, 1)
+	}
 	for _, port := range p.Extra.ports {
 		if n.ports == nil {
 			n.ports = map[podinfo.HostPort][]*Placed{}
@@ -92,6 +96,9 @@ func (n *NodeInfo) remove(p *Placed) {
 	}
 	if p.Extra == nil {
 		return
+	}
+	if p.isOfDaemonSet() {
+		n.daemons.add(&p.Usage, -1)
 	}
 	for _, port := range p.Extra.ports {
 		n.ports[port] = deletePod(n.ports[port], p)
@@ -122,6 +129,7 @@ func (n *NodeInfo) Clone() *NodeInfo {
 
 	clone.pods.more = maps.Clone(n.pods.more)
 	clone.machines.more = maps.Clone(n.machines.more)
+	clone.daemons.more = maps.Clone(n.daemons.more)
 	clone.mounts = slices.Clone(n.mounts)
 	clone.ports = maps.Clone(n.ports)
 	for port, holders := range clone.ports {

@@ -242,9 +242,10 @@ func (d daemonIndex) podToReplace(place podinfo.Daemon) *Placed {
 	return nil
 }
 
+func (p *Placed) isOfDaemonSet() bool { return p.Extra != nil && p.Extra.daemon != (podinfo.Daemon{}) }
+
 func (d daemonIndex) add(p *Placed) {
-	ownedByDaemonSet := p.Extra != nil && p.Extra.daemon != (podinfo.Daemon{})
-	if !ownedByDaemonSet {
+	if !p.isOfDaemonSet() {
 		return
 	}
 	at, _ := slices.BinarySearchFunc(d[p.Extra.daemon], p, terminatingLast)
