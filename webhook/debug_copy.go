@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const debugCopyHint = "; if this is a copy from kubectl debug, add --keep-annotations instead, so that the copy keeps its class"
+const debugCopyHint = "if this is a copy from kubectl debug, add --keep-annotations instead, so that the copy keeps its class"
 
 // podDecider returns the verdict on a request for a Pod.
 type podDecider = func(context.Context, *request[review.Pod]) (review.Verdict, error)
@@ -19,7 +19,7 @@ func withDebugCopyHint(decide podDecider) podDecider {
 	return func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		v, err := decide(ctx, req)
 		if v.Reason.LeavesClass() && !v.Admits() && isDebugCopyWithoutAnnotations(req) {
-			v.Message += debugCopyHint
+			v = v.WithRemark(debugCopyHint)
 		}
 		return v, err
 	}

@@ -82,7 +82,7 @@ func (f Finding) Warning() string {
 	text += f.Problem
 
 	if len(f.Fixes) > 0 {
-		text += "; " + f.Fixes[0].Text
+		text += "; " + f.Fixes[0].Line()
 	}
 	return message.Clip(message.Printable(text))
 }

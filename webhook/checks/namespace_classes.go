@@ -14,7 +14,7 @@ import (
 // This file checks that a namespace can use the classes that it names.
 
 // changeDefault is the fix for a default class that its namespace may not use.
-var changeDefault = correct("if its Pods can run on the nodes of another class, name that class in its annotation " + policy.DefaultClassAnnotation)
+var changeDefault = correct("name that class in its annotation " + policy.DefaultClassAnnotation).If("if its Pods can run on the nodes of another class")
 
 // checkDefaultAllowed reports a namespace that names a default class which is not the one in effect.
 func checkDefaultAllowed(_ *Input, n *Namespace) []Finding {
@@ -91,7 +91,7 @@ func checkDefaultGranted(in *Input, n *Namespace) []Finding {
 		return nil
 	}
 
-	grant := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.Name + " to spec.exclusive.namespaces of " + name + " if it should use the pool"}
+	grant := fix.Fix{Kind: fix.GrantClass, Actor: fix.Admin, Text: "add " + n.Name + " to spec.exclusive.namespaces of " + name}.If("if it should use the pool")
 	return []Finding{n.finding(Problem, ReasonClassReserved, "has the default class "+name+", which is reserved for other namespaces", changeDefault, grant).aboutClass(name)}
 }
 

@@ -73,10 +73,14 @@ func MergePatch(fields map[string]any) string {
 
 // And returns one fix that makes both changes. It has a Patch if both patch the same object.
 func (f Fix) And(next Fix) Fix {
+	if f.Object == next.Object {
+		f.Source = "" // next names it for both
+	}
 	both := Fix{
-		Kind: f.Kind, Actor: f.Actor, Text: f.Text + ", and " + next.Text,
+		Kind: f.Kind, Actor: f.Actor, Text: f.Text, Wording: f.Wording,
 		Object: f.Object, Field: f.Field, ClassPlace: f.ClassPlace, SelectsNodes: f.SelectsNodes,
 	}
+	both.Also, both.Then = next.edit(), next.Then
 	patch, err := jsonpatch.MergeMergePatches([]byte(f.Patch), []byte(next.Patch)) // fails if either has no patch
 	if err == nil && f.Object == next.Object {
 		both.Patch = string(patch)

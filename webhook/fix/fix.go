@@ -11,9 +11,10 @@ package fix
 type Fix struct {
 	Kind  Kind  `json:"kind"`
 	Actor Actor `json:"actor"`
-	// Text is the change as an imperative phrase. It may end with what the change would cost, such as
-	// stopping running Pods. It does not repeat Command.
-	Text string `json:"text"`
+	// Text is the change as an imperative phrase. In JSON, it is one line with all of the Wording, and may end with what the
+	// change would cost, such as stopping running Pods. It does not repeat Command.
+	Text    string `json:"text"`
+	Wording `json:"-"`
 	// Command is a shell command that makes the change, or that checks it.
 	Command string `json:"command,omitempty"`
 	// Object is the object to edit, and Field the path in it, such as spec.template.spec.nodeSelector.
@@ -52,19 +53,3 @@ const (
 	User  Actor = "user"  // anyone who may edit the workload
 	Admin Actor = "admin" // anyone who may edit namespaces, nodes, classes, exemptions or the chart
 )
-
-// Instruction returns Text, and says if the change needs an admin. The reader may or may not be one.
-func (f Fix) Instruction() string {
-	if f.Actor == Admin {
-		return "as an admin, " + f.Text
-	}
-	return f.Text
-}
-
-// String returns the fix on one line. The command comes last, so that it can be copied.
-func (f Fix) String() string {
-	if f.Command == "" {
-		return f.Instruction()
-	}
-	return f.Instruction() + ": " + f.Command
-}

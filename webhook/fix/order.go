@@ -3,7 +3,6 @@ package fix
 import (
 	"cmp"
 	"slices"
-	"strings"
 )
 
 // This file has the one rule that orders the fixes of every denial, warning and report.
@@ -99,6 +98,9 @@ func Recommend(ordered []Fix) Recommendation {
 	if at < 0 {
 		at = slices.IndexFunc(others, func(f Fix) bool { return f.DropsPlatform })
 	}
+	if at < 0 && best.Kind == AddNodes { // the volume may be in a place where the class must not be
+		at = slices.IndexFunc(others, func(f Fix) bool { return f.Kind == MoveData })
+	}
 	if at < 0 || best.Kind == CorrectChange { // a correction restores what works today, so it stands alone
 		return Recommendation{Ways: []Fix{best}, Others: others}
 	}
@@ -119,13 +121,20 @@ func (r Recommendation) Joined() Fix {
 		return r.Ways[0]
 	}
 
-	joined, second := r.Ways[0], r.Ways[1]
-	if second.Actor == Admin && joined.Actor != Admin {
-		joined.Text += "; or, " + second.Instruction()
-	} else {
-		joined.Text += "; or " + second.Text
-	}
+	joined := r.Ways[0]
+	joined.Text, joined.Wording = Clauses(joined.Line(), r.SecondWay()), Wording{}
 	return joined
+}
+
+// SecondWay returns the clause that offers the second of the Ways, or "" if there is none.
+func (r Recommendation) SecondWay() string {
+	switch {
+	case len(r.Ways) < 2:
+		return ""
+	case r.Ways[1].Actor == Admin && r.Ways[0].Actor != Admin:
+		return "or, " + r.Ways[1].Instruction()
+	}
+	return "or " + r.Ways[1].Line()
 }
 
 // Widens reports whether a fix is a grant, an allowed class, an exemption or exclusion, or the opt-out of a whole
@@ -138,12 +147,11 @@ func Widens(f Fix) bool {
 // permitsPod reports whether a fix lets a Pod use nodes that it may not use now.
 func permitsPod(f Fix) bool { return f.Kind == GrantClass || f.Kind == AllowClass || f.Kind == Exempt }
 
-// IfIntended words a fix so that it can follow a safer one.
+// IfIntended words a fix that accepts a change which may be a mistake. To add a node adapts nothing to that change, so it
+// needs no condition.
 func IfIntended(f Fix) Fix {
-	if condition, hasCondition := strings.CutPrefix(f.Text, "if "); hasCondition {
-		f.Text = "if you mean it and " + condition
-	} else {
-		f.Text = "if you mean it, " + f.Text
+	if f.Kind == AddNodes {
+		return f
 	}
-	return f
+	return f.If("if you mean it")
 }

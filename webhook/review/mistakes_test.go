@@ -82,7 +82,7 @@ func TestKeyMistakes_NameTheValidKey(t *testing.T) {
 			short := strings.NewReplacer(ownPrefix, "@").Replace
 			var got []mistake
 			for _, m := range review.KeyMistakes(keyed(tt.kind, tt.labels, tt.annotations)) {
-				got = append(got, mistake{m.Reason, short(m.Field), short(m.Edit)})
+				got = append(got, mistake{m.Reason, short(m.Field), short(m.Fix.Text)})
 				t.Log(m.Warning())
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {

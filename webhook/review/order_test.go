@@ -24,7 +24,7 @@ var widening = regexp.MustCompile(`to spec.exclusive.namespaces|whether to add|a
 func checkOrder(t *testing.T, v review.Verdict) fix.Kind {
 	t.Helper()
 	first := firstFix(v)
-	if fix.Widens(first) || widening.MatchString(first.Text) {
+	if fix.Widens(first) || widening.MatchString(first.Line()) {
 		t.Errorf("the first fix widens access: %s", v.Message)
 		return ""
 	}
@@ -36,10 +36,10 @@ func checkOrder(t *testing.T, v review.Verdict) fix.Kind {
 		return ""
 	}
 	second := v.Fixes[at]
-	if _, rest, _ := strings.Cut(v.Message, first.Text+"; or"); !strings.HasSuffix(rest, second.Text) {
+	if _, rest, _ := strings.Cut(v.Message, first.Line()+"; or"); !strings.HasSuffix(rest, second.Line()) {
 		t.Errorf("the message does not end with both ways: %s", v.Message)
 	}
-	if v.Repeated > 0 && !strings.Contains(strings.Join(v.Warnings, "\n"), second.Text) {
+	if v.Repeated > 0 && !strings.Contains(strings.Join(v.Warnings, "\n"), second.Line()) {
 		t.Errorf("the warnings lack the second way: %q", v.Warnings)
 	}
 	return second.Kind

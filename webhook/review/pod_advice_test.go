@@ -197,13 +197,13 @@ func TestAdvice_FirstFix(t *testing.T) {
 			if v.Reason != tt.reason || first.Kind != tt.kind || first.Command != tt.command || tt.spec != "" && first.Patch != `{"spec":{"template":{"spec":`+tt.spec+`}}}` {
 				t.Errorf("got %s with %#v", v.Reason, first)
 			}
-			if !strings.Contains(first.Text, tt.says) {
+			if !strings.Contains(first.Line(), tt.says) {
 				t.Errorf("the fix does not say %q", tt.says)
 			}
-			if tt.second != "" && (len(v.Fixes) < 2 || !strings.Contains(v.Fixes[1].Text, tt.second)) {
+			if tt.second != "" && (len(v.Fixes) < 2 || !strings.Contains(v.Fixes[1].Line(), tt.second)) {
 				t.Errorf("the second fix does not say %q: %+v", tt.second, v.Fixes)
 			}
-			if tt.third != "" && (len(v.Fixes) < 3 || !strings.Contains(v.Fixes[2].Text, tt.third)) {
+			if tt.third != "" && (len(v.Fixes) < 3 || !strings.Contains(v.Fixes[2].Line(), tt.third)) {
 				t.Errorf("the third fix does not say %q: %+v", tt.third, v.Fixes)
 			}
 			firstWay, _, _ := strings.Cut(v.Message, "; or") // the tests of fix.Recommend check the second way
@@ -283,7 +283,7 @@ func TestAdvice_NearestClassOfApplication(t *testing.T) {
 	} {
 		app := fromYAML[review.Application](t, "spec: {affinityClass: "+tt.class+"}")
 		v := adviceReviewer(t, policy.Namespace{AllowedClasses: tt.allowed}, review.Options{}).Application(t.Context(), &review.ApplicationRequest{Namespace: "shop", Object: &app})
-		if got := firstFix(v).Text; got != tt.want {
+		if got := firstFix(v).Line(); got != tt.want {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 	}

@@ -254,7 +254,7 @@ func TestExclusive_SlowOwnersLeaveTimeForTheDenial(t *testing.T) {
 // The class's own list is the narrower grant, but it is of no use if the allowed classes have no node of the class.
 func TestExclusive_AdviceNamesTheListToChange(t *testing.T) {
 	const (
-		grant = "add tenant-acme-lab to spec.exclusive.namespaces of gpu if it should use the pool"
+		grant = "if it should use the pool, add tenant-acme-lab to spec.exclusive.namespaces of gpu"
 		allow = "decide whether to add gpu to spec.allowedAffinityClasses of its Tenants"
 	)
 	for name, tt := range map[string]struct {

@@ -15,7 +15,7 @@ import (
 // ExpectsNode is not safe for concurrent use.
 func (s *Scan) ExpectsNode(class *affinityclass.Class) (advise.Advice, bool) {
 	growth := s.diagnosis.GrowthOfClass(class)
-	return advise.OfClassGrowth(class, growth), growth.Expected
+	return advise.OfClassGrowth(class, growth, s.admitted.Cluster.Nodes()), growth.Expected
 }
 
 // NodePoolsFor returns the node pools that may add a node for an admitted Pod that fits nowhere. scanned is the Pod or

@@ -26,7 +26,7 @@
 //     severity.go gives each kind of finding its result, reason and severity. conclusion.go picks
 //     the finding that decides. A workload is Unknown unless a stage shows otherwise. For a Pod
 //     without a node, remedy.go tries other injections to find out whether the policy is the cause.
-//   - advise.Explanations: Text and fixes. Verdicts and repair only propose a fix. offer.go applies its patch to
+//   - advise.Explanations: Text and fixes. Verdicts and searches only propose a fix. offer.go applies its patch to
 //     the workload, runs admit and restart on every replica, and removes the patch unless all of
 //     them would run. It also builds every command that edits the cluster. disruption.go determines
 //     what a restart would disrupt, such as a Job or a PodDisruptionBudget, with the same rules as

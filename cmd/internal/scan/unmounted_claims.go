@@ -35,7 +35,7 @@ func (s *Scan) UnmountedClaims(namespace string) (canMount map[inventory.Object]
 	for _, claim := range claims {
 		namespaces.Insert(claim.Namespace)
 	}
-	used := s.diagnosis.ClaimsOfWorkloads(namespaces)
+	used := s.diagnosis.ClaimsInUse(namespaces)
 
 	canMount = map[inventory.Object]bool{}
 	tried := map[string]mountResult{} // a cache, because a namespace can have thousands of volumes in a few zones
@@ -80,6 +80,7 @@ const (
 func (s *Scan) tryMount(claim types.NamespacedName) mountResult {
 	_ = s.lookups.LoadPlacement() // without the CSINodes, no driver counts as missing
 	s.lookups.LoadVolumes(claim.Namespace, []string{claim.Name})
+	snapshot := s.admitted.Cluster.State.Placement()
 
 	pod := &corev1.Pod{}
 	pod.Namespace, pod.Name = claim.Namespace, claim.Name
@@ -90,12 +91,12 @@ func (s *Scan) tryMount(claim types.NamespacedName) mountResult {
 	if !admitted {
 		return podCannotRun
 	}
-	if s.diagnosis.CanMount(pod, limit) {
+	if s.diagnosis.CanMount(pod, limit, snapshot) {
 		return mounts
 	}
 
 	pod.Spec.Volumes = nil
-	if s.diagnosis.CanMount(pod, limit) {
+	if s.diagnosis.CanMount(pod, limit, snapshot) {
 		return volumeOutOfReach
 	}
 	return podCannotRun

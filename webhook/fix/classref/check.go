@@ -32,7 +32,7 @@ func CheckGranted(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 		return nil
 	}
 	return &verdict.Denial{Kind: verdict.Denied, Reason: verdict.ClassReserved, Code: http.StatusForbidden, Cause: verdict.CauseClass, Field: r.Field,
-		Problem: r.String() + " is reserved for other namespaces", Fixes: append(verdict.ByUser(IfAnotherSuits), Grant(namespace, r.Class))}
+		Problem: r.String() + " is reserved for other namespaces", Fixes: []fix.Fix{NameAnother, Grant(namespace, r.Class)}}
 }
 
 // CheckExists returns a denial if the class is missing, invalid or being deleted.
@@ -58,7 +58,7 @@ func CheckAllowed(namespace string, r *Ref, policies *policy.Snapshot) *verdict.
 	if nearest := Nearest(r.Class, nsPolicy, policies); nearest != nil {
 		byUser = []fix.Fix{useClass(nearest)}
 	} else if len(nsPolicy.Allowed) > 0 {
-		byUser = verdict.ByUser(IfAnotherSuits)
+		byUser = []fix.Fix{NameAnother}
 	}
 	return NotAllowed(r, nsPolicy, "its namespace allows", append(byUser, Allow(namespace, r.Class, nsPolicy)))
 }

@@ -19,19 +19,19 @@ const GrantField = "spec.exclusive.namespaces"
 // UseAnotherNamespace is the alternative to Allow in a namespace that allows no class at all.
 var UseAnotherNamespace = fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "run it in another namespace"}
 
-// IfAnotherSuits is the advice that precedes Grant and Allow. It names no class, because another one may lack the
+// NameAnother is the advice that precedes Grant and Allow. It names no class, because another one may lack the
 // devices or the architecture that the program needs.
-const IfAnotherSuits = "if it can run on the nodes of another class, name that class"
+var NameAnother = fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "name that class"}.If("if it can run on the nodes of another class")
 
 // Grant returns the fix that lists a namespace in an exclusive class. It has no patch, because a merge patch
 // would have to repeat the names of the other namespaces.
 func Grant(namespace, class string) fix.Fix {
 	return fix.Fix{
 		Kind: fix.GrantClass, Actor: fix.Admin,
-		Text:   fmt.Sprintf("add %s to %s of %s if it should use the pool", namespace, GrantField, class),
+		Text:   fmt.Sprintf("add %s to %s of %s", namespace, GrantField, class),
 		Object: fix.Object{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityClass", Name: class},
 		Field:  GrantField,
-	}
+	}.If("if it should use the pool")
 }
 
 // Allow returns the fix that adds a class to the lists of allowed classes of a restricted namespace. It does not reveal

@@ -24,18 +24,19 @@ func (w Workload) NameClass(class string, inTemplate bool) fix.Fix {
 	const field = "metadata.annotations"
 	const annotation = "the annotation " + policy.ClassAnnotation
 	fields := map[string]any{field: map[string]string{policy.ClassAnnotation: class}}
-	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Text: "set " + annotation + "=" + class, Object: w.Object, Field: field, ClassPlace: annotation}
+	f := fix.Fix{Kind: fix.NameClass, Actor: fix.User, Object: w.Object, Field: field}
 
+	var place string
+	if inTemplate && w.Template != "" {
+		place = " in " + w.Template
+	}
+	f.Text, f.ClassPlace = "set "+annotation+"="+class+place, annotation+place
 	if inTemplate || w.isPod() {
 		f.Field = w.Path(field)
-		if w.Template != "" {
-			f.Text += " in " + w.Template
-			f.ClassPlace += " in " + w.Template
-		}
 		return w.Edit(f, fields)
 	}
 
-	f.Text += fmt.Sprintf(" on %s %s%s", w.Kind, w.Name, w.Source)
+	f.Preposition, f.Source = "on", w.Source
 	f.Patch = fix.MergePatch(fields)
 	return f
 }
@@ -49,18 +50,19 @@ func (w Workload) ChooseClass(naming fix.Fix, classes []*affinityclass.Class) fi
 	}
 	text := "choose a class (" + w.listOrCommand(names) + ")"
 
+	var wording fix.Wording
 	isOnWorkload := naming.Object == w.Object
 	if place := cmp.Or(naming.ClassPlace, naming.Field); place != "" {
 		text += ", and name it in " + place
 		objectIsObvious := isOnWorkload && w.InTitle && w.Source == "" // a chart or a repository has other objects too
 		if !objectIsObvious {
-			text += fmt.Sprintf(" of %s %s", naming.Object.Kind, naming.Object.Name)
+			wording.Preposition = "of"
 		}
 	}
 	if isOnWorkload {
-		text += w.Source
+		wording.Source = w.Source
 	}
-	return asChoice(naming, text)
+	return asChoice(naming, text, wording)
 }
 
 // SelectNodesOfClass is like ChooseClass for a workload to which nothing would apply a named class. It lists the
@@ -87,22 +89,25 @@ func (w Workload) WithClasses(choice fix.Fix, classes []*affinityclass.Class) fi
 // ReplaceClass is like ChooseClass for a workload that needs a class which its namespace may not use. It lists no
 // classes: an admin may only have forgotten the grant, and nothing shows on which other nodes the program can run.
 func (w Workload) ReplaceClass(naming fix.Fix) fix.Fix {
-	text := classref.IfAnotherSuits
+	wording := classref.NameAnother.Wording
 	if naming.Object == w.Object {
-		text += w.Source
+		wording.Source = w.Source
 	} else if naming.Object.Name != "" {
-		text += fmt.Sprintf(" on %s %s", naming.Object.Kind, naming.Object.Name)
+		wording.Preposition = "on"
 	}
-	return asChoice(naming, text)
+	return asChoice(naming, classref.NameAnother.Text, wording)
 }
 
 // asChoice returns a fix that edits the same place as naming, and has no patch.
-func asChoice(naming fix.Fix, text string) fix.Fix {
+func asChoice(naming fix.Fix, text string, wording fix.Wording) fix.Fix {
 	return fix.Fix{
-		Kind: fix.ChooseClass, Actor: naming.Actor, Text: text,
+		Kind: fix.ChooseClass, Actor: naming.Actor, Text: text, Wording: wording,
 		Object: naming.Object, Field: naming.Field, ClassPlace: naming.ClassPlace, LeavesClass: naming.LeavesClass,
 	}
 }
+
+// RemoveExcludingConstraints is the second edit of a choice among classes that the Pod's own constraints rule out.
+const RemoveExcludingConstraints = "remove the node constraints that exclude that class"
 
 // listOrCommand lists the classes. If there are none, it points to the command that lists those of the namespace.
 func (w Workload) listOrCommand(classes []string) string {

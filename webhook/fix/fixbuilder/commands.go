@@ -18,6 +18,9 @@ const (
 	dryRun     = " --dry-run=client -o yaml" + intoImpact // for a kubectl command that would change one
 )
 
+// CheckFirst is the Remark of a fix whose command only predicts its effect.
+const CheckFirst = "check the effect first"
+
 // literalName matches a name that a shell takes literally, and that is not a flag.
 var literalName = regexp.MustCompile(`^[A-Za-z0-9][-A-Za-z0-9_./]*$`)
 
@@ -55,12 +58,11 @@ func WithDryRunOfCreation(f fix.Fix, object string) fix.Fix {
 // withPrediction gives a fix the command, followed by suffix, which is intoImpact or dryRun. An empty command means
 // that none is safe to paste. The fix then only names affinityctl impact in its text.
 func withPrediction(f fix.Fix, command, suffix string) fix.Fix {
-	f.Text += "; check the effect first"
 	if command == "" {
-		f.Text += " with affinityctl impact -f FILE"
+		f.Remark = CheckFirst + " with affinityctl impact -f FILE"
 		return f
 	}
 
-	f.Command = command + suffix
+	f.Remark, f.Command = CheckFirst, command+suffix
 	return f
 }

@@ -15,9 +15,8 @@ var platformLabel = regexp.MustCompile(`(?i)(^|[^a-z])(arch|architecture|os|wind
 func IsPlatformLabel(key string) bool { return platformLabel.MatchString(key) }
 
 // DroppingPlatform turns the removal of such a constraint into an alternative that only the author of the workload can choose.
-// The text of removal must have no condition yet.
 func DroppingPlatform(removal fix.Fix) fix.Fix {
-	removal.Text = "if its images run on other nodes too, " + removal.Text
+	removal.Condition = "if its images run on other nodes too"
 	removal.Patch = ""
 	removal.DropsPlatform = true
 	return removal

@@ -3,7 +3,6 @@
 package fixbuilder
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
 
 // Workload is the object that a user edits to change a Pod: its top-level owner, or the Pod itself.
@@ -40,6 +40,12 @@ func StandsAlone(owners []metav1.OwnerReference) bool {
 // RestartsDaemonSet is the cost of any change to a DaemonSet's template or class.
 const RestartsDaemonSet = "this restarts its Pods and may take it off some nodes"
 
+// ExemptEveryNode is the last fix for a DaemonSet whose Pods are denied on some nodes.
+var ExemptEveryNode = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace"}.If("if it must run on every node")
+
+// RecreatePod is the step after an edit of a Pod that has no controller.
+const RecreatePod = "create the Pod again"
+
 // PostponeRestart is the advice for a DaemonSet that a restart would leave without a node.
 const PostponeRestart = "do not restart it yet, because the policy would leave it no node; first correct its class or its node constraints, or ask an admin for an AffinityExemption"
 
@@ -58,12 +64,12 @@ func (w Workload) Path(podField string) string {
 	return strings.TrimPrefix(w.Template+"."+podField, ".")
 }
 
-// Edit completes a fix that changes the workload's Pods. It sets Object, and adds to Text where the change must be made.
+// Edit completes a fix that changes the workload's Pods. It sets Object, and says where the change must be made.
 // podFields has the new values by their paths in a Pod, as in fix.MergePatch. Without any, the fix gets no Patch.
 func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
-	f.Object = w.Object
+	f.Object, f.Source = w.Object, w.Source
 	if w.hasUnknownTemplate() { // the fix can have neither a field nor a patch
-		f.Text += " " + w.describeUnknownTemplate()
+		f.Preposition, f.Source = w.describeUnknownTemplate()
 		f.Field, f.ClassPlace = "", ""
 	} else if len(podFields) > 0 {
 		fields := map[string]any{}
@@ -73,19 +79,34 @@ func (w Workload) Edit(f fix.Fix, podFields map[string]any) fix.Fix {
 		f.Patch = fix.MergePatch(fields)
 	}
 
-	if w.Source != "" {
-		f.Text += w.Source
-	} else if w.hasImmutableTemplate() && !w.Unsaved {
-		f.Text += ", and create the " + w.Kind + " again"
+	if w.Source == "" && w.hasImmutableTemplate() && !w.Unsaved {
+		f.Then = "create the " + w.Kind + " again"
 	}
 	return f
 }
 
 // describeUnknownTemplate says where to edit the Pods of an owner whose template has no known path. Only the kinds in
 // the operator table are known to hold their own settings. Those of a Certificate, for example, are in its Issuer.
-func (w Workload) describeUnknownTemplate() string {
+func (w Workload) describeUnknownTemplate() (preposition, source string) {
 	if workload.Operators().Has(schema.GroupKind{Group: w.Group, Kind: w.Kind}) {
-		return fmt.Sprintf("for the Pods of %s %s", w.Kind, w.Name)
+		return "for the Pods of", w.Source
 	}
-	return fmt.Sprintf("in the Pod settings of %s %s or of an object that it refers to", w.Kind, w.Name)
+	return "in the Pod settings of", " or of an object that it refers to" + w.Source
+}
+
+// LeavePool returns the fix with which a Pod stops asking for a pool that it may not use. requests names what it asks
+// with, such as "selector", and devices has those that it requests. Only its author knows whether the program can run
+// on other nodes, so the fix has no patch.
+func LeavePool(requests, devices []string, field string) fix.Fix {
+	f := fix.Fix{Kind: fix.RemoveConstraint, Actor: fix.User, Field: field}
+	var removed []string
+	if len(devices) > 0 {
+		f.Condition = "if it can run without " + message.Quoted(devices[0])
+		removed = append(removed, "that request")
+	}
+	if len(requests) > 0 {
+		removed = append(removed, "its "+strings.Join(requests, " and ")+" for that pool")
+	}
+	f.Text = "remove " + strings.Join(removed, " and ")
+	return f.If("if it can run elsewhere")
 }

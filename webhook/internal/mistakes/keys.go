@@ -1,7 +1,6 @@
 package mistakes
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -161,9 +160,7 @@ func (m *keyedMetadata) mistakes() (found []verdict.Mistake) {
 
 		for _, name := range ignored[:min(len(ignored), MaxPerObject-len(found))] {
 			mistake := m.mistake(typ, name)
-			// Edit is the short text for a warning. Only Fix also says which tool manages the object.
-			mistake.Edit = cmp.Or(mistake.Edit, mistake.Fix.Text)
-			mistake.Fix.Text += fixbuilder.DirectSourceOf(m.object)
+			mistake.Fix.Source = fixbuilder.DirectSourceOf(m.object)
 			found = append(found, mistake)
 		}
 	}
@@ -189,8 +186,6 @@ func (m *keyedMetadata) ignores(typ keyType, name string) bool {
 
 // mistake describes an ignored key. The fix depends on which key the author meant.
 func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
-	found := m.newMistake(typ, name)
-
 	var known ownKey
 	at := slices.IndexFunc(ownKeys, func(key ownKey) bool { return key.name == name })
 	isKnown := at >= 0
@@ -208,23 +203,21 @@ func (m *keyedMetadata) mistake(typ keyType, name string) verdict.Mistake {
 	canSuggestOtherKind := isKnown && !known.hidden && name != policy.ClassAnnotation && !meansOwnClass
 	switch {
 	case strings.HasPrefix(name, binaryaffinity.TagPrefix): // a tag as an annotation
-		found.Problem += " has no effect"
-		return m.withReplacementFix(found, name, ownKey{name: name, typ: labelKey})
+		return m.withReplacementFix(m.newMistake(typ, name, "has no effect"), name, ownKey{name: name, typ: labelKey})
 	case isKnown && known.isReadOn(m.holder): // a label as an annotation, or the reverse
-		found.Problem += " has no effect"
-		return m.withReplacementFix(found, name, known)
+		return m.withReplacementFix(m.newMistake(typ, name, "has no effect"), name, known)
 	case canSuggestOtherKind: // a valid key on the wrong kind of object
-		found.Problem += " has no effect here"
+		found := m.newMistake(typ, name, "has no effect here")
 		found.Fix.Text = fmt.Sprintf("set it as %s of %s", known.typ.withArticle(), holderNames[known.on])
 		return found
 	}
 
 	// The key is a typo, or one of the exceptions above.
+	found := m.newMistake(typ, name, "has no effect")
 	if !isKnown {
+		found = m.newMistake(typ, name, "is unknown and has no effect")
 		found.Reason = verdict.KeyUnknown
-		found.Problem += " is unknown and"
 	}
-	found.Problem += " has no effect"
 
 	nearest, isClose := m.nearestKey(name)
 	if !isClose {
@@ -242,32 +235,31 @@ func (m *keyedMetadata) withReplacementFix(found verdict.Mistake, name string, m
 		return found
 	}
 
-	found.Edit = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
+	found.Fix.Text = fmt.Sprintf("replace it with the %s %s", meant.typ, meant.name)
 	if meant.name == name {
-		found.Edit = "set it as " + meant.typ.withArticle()
+		found.Fix.Text = "set it as " + meant.typ.withArticle()
 	}
-	found.Fix.Text = found.Edit
-	if cost := costOfSetting[meant.name]; cost != "" {
-		found.Fix.Text += "; " + cost
-	}
+	found.Fix.Risk = costOfSetting[meant.name]
 	return found
 }
 
-// newMistake returns a mistake whose Problem only names the key so far, and whose Fix has no text.
-func (m *keyedMetadata) newMistake(typ keyType, name string) verdict.Mistake {
+// newMistake returns a mistake whose Fix has no text. predicate follows the key in its Problem.
+func (m *keyedMetadata) newMistake(typ keyType, name, predicate string) verdict.Mistake {
+	var place string
+	if m.template != "" {
+		place = " in " + m.template
+	}
+
 	path := strings.TrimPrefix(m.template+".metadata."+string(typ)+"s", ".")
 	found := verdict.Mistake{
 		Reason:  verdict.KeyMisplaced,
 		Object:  verdict.Subject{Kind: m.object.Kind, Namespace: m.object.Namespace, Name: m.object.Name},
 		Field:   fmt.Sprintf("%s[%s]", path, message.Quoted(name)),
-		Problem: fmt.Sprintf("%s %s", typ, message.Quoted(name)),
+		Problem: fmt.Sprintf("%s %s%s %s", typ, message.Quoted(name), place, predicate),
 		Fix:     fix.Fix{Kind: fix.CorrectKey, Actor: fix.User},
 	}
 	if m.holder == onNamespace || m.holder == onClass {
 		found.Fix.Actor = fix.Admin
-	}
-	if m.template != "" {
-		found.Problem += " in " + m.template
 	}
 	return found
 }

@@ -2,7 +2,6 @@
 package mistakes
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,8 +16,7 @@ import (
 
 // Warning returns a mistake as an admission warning that does not name the object.
 func Warning(m verdict.Mistake) string {
-	advice := cmp.Or(m.Edit, m.Fix.Text) // Edit, if set, is the short form of the fix
-	return message.Clip(message.Printable(m.Problem + "; " + advice))
+	return message.Clip(message.Printable(m.Problem + "; " + m.Fix.Text)) // a warning is too short for the whole Wording
 }
 
 // Exemption reports an exemption of a built-in controller that applies in all namespaces.

@@ -78,11 +78,8 @@ func (d *Denial) Apply(v Verdict, title string) Verdict {
 	}
 
 	// The message has only the recommended fix. The others become causes.
-	v.Message = title + ": " + d.Problem
 	recommendation := fix.Recommend(v.Fixes)
-	if len(v.Fixes) > 0 {
-		v.Message += "; " + recommendation.Joined().String()
-	}
+	v.Message = fix.Clauses(title+": "+d.Problem, recommendation.Joined().String())
 	for _, f := range recommendation.Others {
 		v.Causes = append(v.Causes, metav1.StatusCause{Type: causeFix, Message: f.String()})
 	}
@@ -101,24 +98,24 @@ func CausesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 }
 
 // Unread completes a denial for a failed read. It edits d in place, and returns it. The verdict is Unknown,
-// because nothing was proven. d.Problem must name what was read, and Unread appends the rest of the sentence.
+// because nothing was proven. what names the objects that were read.
 //
 // A Forbidden error gets code 403, the reason forbidden and a fix for an admin, because retrying does not help.
 // Any other error gets code 503 and the given fixes, and keeps d.Reason.
-func (d *Denial) Unread(err error, fixes []fix.Fix, forbidden Reason) *Denial {
+func (d *Denial) Unread(what string, err error, fixes []fix.Fix, forbidden Reason) *Denial {
 	d.Kind = Unknown
 	d.Err = err
 
 	if apierrors.IsForbidden(err) {
 		d.Reason = forbidden
 		d.Code = http.StatusForbidden
-		d.Problem += " may not be read by the affinity webhook"
+		d.Problem = what + " may not be read by the affinity webhook"
 		d.Fixes = ByAdmin("restore the webhook's ClusterRole")
 		return d
 	}
 
 	d.Code = http.StatusServiceUnavailable
-	d.Problem += " could not be read now"
+	d.Problem = what + " could not be read now"
 	d.Fixes = fixes
 	return d
 }
@@ -126,8 +123,8 @@ func (d *Denial) Unread(err error, fixes []fix.Fix, forbidden Reason) *Denial {
 // PolicyUnread is the verdict when classes or tenants could not be read, either for a namespace that
 // is not cached or to confirm a denial.
 func PolicyUnread(err error) *Denial {
-	d := &Denial{Reason: ClassUnreadable, Cause: CauseClass, Problem: UnreadSubject(err, "AffinityClass or Tenant")}
-	return d.Unread(err, Retry(), ClassForbidden)
+	d := &Denial{Reason: ClassUnreadable, Cause: CauseClass}
+	return d.Unread(UnreadSubject(err, "AffinityClass or Tenant"), err, Retry(), ClassForbidden)
 }
 
 // UnreadSubject returns what could not be read, if the error names it.

@@ -1,8 +1,6 @@
 package verdict
 
 import (
-	"cmp"
-
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/internal/message"
 )
@@ -36,12 +34,10 @@ type Mistake struct {
 	Field   string // such as metadata.labels[affinity.cozystack.io/class]
 	Problem string // without the name of Object
 	Fix     fix.Fix
-	// Edit is the text of Fix without its cost and its place in Git, if the two can differ.
-	Edit string `json:"-"`
 }
 
 // Warning returns the mistake as an admission warning. It leaves out the cost of the fix, because
 // the user is about to correct a manifest.
 func (m Mistake) Warning() string {
-	return message.Clip(message.Printable(m.Object.Title() + ": " + m.Problem + "; " + cmp.Or(m.Edit, m.Fix.Text)))
+	return message.Clip(message.Printable(m.Object.Title() + ": " + m.Problem + "; " + m.Fix.Text))
 }

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -18,16 +17,21 @@ func NotEnforced(mode policy.Mode) string {
 // The problem, the fix and the explanation become separate warnings if they do not fit into one.
 func (v Verdict) AdmitWithWarning(explanation string) Verdict {
 	v.Kind = Warned
-	extended := v.Message + "; " + explanation
-	if len(extended) <= message.MaxWarningLength {
-		v.Warnings = []string{message.Printable(extended)}
+	explained := v.WithRemark(explanation)
+	if len(explained.Message) <= message.MaxWarningLength {
+		explained.Warnings = []string{message.Printable(explained.Message)}
 	} else {
-		v.Warnings = append(v.MessageWarnings(), explanation)
+		explained.Warnings = append(v.MessageWarnings(), explanation)
 	}
 
-	v.Message = extended
-	v.Problem += "; " + explanation
-	v.Repeated = len(v.Warnings) // every warning repeats a part of the Message
+	explained.Repeated = len(explained.Warnings) // every warning repeats a part of the Message
+	return explained
+}
+
+// WithRemark returns the verdict with a last clause in its Problem and its Message. A remark limits the verdict, or says
+// where its cause is.
+func (v Verdict) WithRemark(remark string) Verdict {
+	v.Problem, v.Message = fix.Clauses(v.Problem, remark), fix.Clauses(v.Message, remark)
 	return v
 }
 
@@ -39,13 +43,12 @@ func (v *Verdict) MessageWarnings() []string {
 	}
 
 	problem := message.Quoted(v.Facts.Subject.Title()) + ": " + v.Problem
-	recommended := fix.Recommend(v.Fixes).Joined()
-	warnings := []string{problem, recommended.String()}
-	if len(recommended.String()) > message.MaxWarningLength {
+	recommendation := fix.Recommend(v.Fixes)
+	warnings := []string{problem, recommendation.Joined().String()}
+	if len(warnings[1]) > message.MaxWarningLength {
 		// Print the fix in words. If it names two ways, the second gets a warning of its own.
-		firstWay := v.Fixes[0].Instruction()
-		warnings = []string{problem, firstWay}
-		if secondWay, hasTwo := strings.CutPrefix(recommended.Instruction(), firstWay+"; "); hasTwo {
+		warnings = []string{problem, v.Fixes[0].Instruction()}
+		if secondWay := recommendation.SecondWay(); secondWay != "" {
 			warnings = append(warnings, secondWay)
 		}
 	}

@@ -91,7 +91,7 @@ func checkFirstFixes(t *testing.T, text, input string) {
 	for _, advice := range slices.Concat(report.Changes, report.Conclusions, report.Findings) {
 		for i, f := range advice.Fixes {
 			widens := slices.Contains([]fix.Kind{fix.GrantClass, fix.AllowClass, fix.Exempt}, f.Kind) || widening.MatchString(f.Text)
-			if widens && (i == 0 || !strings.HasPrefix(f.Text, "if you mean it")) {
+			if widens && (i == 0 || !strings.HasPrefix(f.Text, "if ")) {
 				t.Errorf("fix %d for %q widens access: %+v\n%s", i+1, advice.Problem, f, input)
 			}
 		}

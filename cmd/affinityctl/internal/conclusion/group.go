@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -24,7 +23,6 @@ import (
 type Point struct {
 	Object inventory.Object
 	scan.Conclusion
-	Cause *restart.Cause // set for Pods that find no node
 
 	// An Entry prints the other fields only if no other object has the same cause.
 	Title   string   // replaces the name of the Object
@@ -36,76 +34,34 @@ type Point struct {
 
 // PointOf returns the Point for one of the Points of a workload.
 func PointOf(record *scan.WorkloadRecord, c scan.Conclusion) Point {
-	point := Point{Object: record.Object, Conclusion: c, Title: Title(record), Total: record.Observed.Pods}
-	for _, f := range record.Findings {
-		switch {
-		case f.Problem == c.Problem && f.Cause != nil:
-			point.Cause = f.Cause
-		case f.Reason == diagnose.ReasonVolumeOutsideClass && strings.HasSuffix(c.Problem, f.Problem): // a denial quotes that finding
-			point.Cause = &restart.Cause{Kind: restart.CauseVolume, Classes: record.Classes}
-		}
-	}
-	return point
+	return Point{Object: record.Object, Conclusion: c, Title: Title(record), Total: record.Observed.Pods}
 }
 
 // CauseKey is equal for the Points that have the same cause. Their results can differ, for example with the mode of
 // their namespace.
 type CauseKey struct {
-	cause     string
-	secondWay fix.Kind // so that the fixes of one workload never hide the grant that another needs
+	cause  advise.Cause
+	phrase string // takes the place of the cause for a Point without a Problem
+	// The kinds of the fixes distinguish a lost zone from a local volume, and keep one workload from hiding the grant that
+	// another needs.
+	volumeFix, secondWay fix.Kind
 }
-
-// figure matches a number or a quantity that is a word of its own.
-var figure = regexp.MustCompile(` \d[^ ,;)]*`)
-
-var nodeName = regexp.MustCompile(`^node \S+`)
 
 // Key returns the key by which a Point is grouped.
 func (p Point) Key() CauseKey {
-	var key CauseKey
-	if ways := output.Ways(p.Fixes); len(ways) > 1 {
+	key := CauseKey{cause: p.Advice.Key()}
+	if p.Problem == "" {
+		key.phrase = Phrase(p.Conclusion)
+	}
+
+	ways := output.Ways(p.Fixes)
+	if len(ways) > 0 && p.Cause.NoNode == restart.CauseVolume {
+		key.volumeFix = ways[0].Kind
+	}
+	if len(ways) > 1 {
 		key.secondWay = ways[1].Kind
 	}
-
-	switch c := p.Cause; {
-	case c != nil:
-		key.cause = fmt.Sprint(c.Kind, c.Classes, c.Term)
-		if c.Kind == restart.CauseVolume && len(p.Fixes) > 0 { // a lost zone needs a node, and a local volume another class
-			key.cause += string(p.Fixes[0].Kind)
-		}
-		if c.Kind == restart.CauseOther { // only the text distinguishes these causes, such as two host ports
-			key.cause += c.Detail
-		}
-	case p.Problem == "":
-		key.cause = Phrase(p.Conclusion)
-	default:
-		key.cause = p.anonymousProblem()
-	}
 	return key
-}
-
-// anonymousProblem returns the Problem without what is particular to the object: its name, its namespace, and figures
-// such as its requests.
-func (p Point) anonymousProblem() string {
-	text := p.Problem
-	if p.Result == diagnose.ResultTolerated { // the rest says why the violation is admitted
-		text, _, _ = strings.Cut(text, "; ")
-	}
-	if p.Reason == diagnose.ReasonForeignPod { // the cause is the class, whichever of its nodes the Pod is on
-		text = nodeName.ReplaceAllString(text, "node *")
-	}
-	if p.Object.Name == "" {
-		return text
-	}
-
-	namespace := p.Object.Namespace
-	if p.Object.Kind == "Namespace" {
-		namespace = p.Object.Name
-	}
-	for _, name := range []string{Name(p.Object), p.Object.Kind + " " + p.Object.Name, "namespace " + namespace} {
-		text = strings.ReplaceAll(text, name, "*")
-	}
-	return figure.ReplaceAllString(text, " *")
 }
 
 // Group has the Points with one cause. It is never empty.
@@ -135,11 +91,12 @@ func GroupByCause(points []Point) (groups []Group) {
 }
 
 // splitOwn returns a group for each of the Points that one object has with one cause, such as its Pending Pods and its
-// next Pod. A later Point keeps its Problem only if that is about another volume, or has no Cause to compare.
+// next Pod. A later Point keeps its Problem unless both are about Pods without a node, and not about
+// different volumes.
 func splitOwn(same []Point) (groups []Group) {
 	for i, p := range same {
-		isRepeated := i > 0 && p.Cause != nil && (p.Cause.Kind != restart.CauseVolume || strings.Contains(same[0].Problem, p.Problem))
-		if isRepeated {
+		isQuoted := same[0].Problem == p.Problem || same[0].Quotes != advise.Cause{}
+		if i > 0 && p.Cause.NoNode != "" && (p.Cause.NoNode != restart.CauseVolume || isQuoted) {
 			p.Problem = ""
 		}
 		groups = append(groups, Group{p})
@@ -175,81 +132,40 @@ func (g Group) Heading() string {
 	return heading + " (" + strings.Join(reasons, ", ") + ")"
 }
 
-// Names returns a line that starts with prefix and names as many objects as fit, such as "Deployment shop/web, shop/cart
-// and 3 more".
+// Names returns a line that starts with prefix and names the objects, such as "Deployment shop/web, shop/cart".
 func (g Group) Names(prefix string) string {
-	names := make([]string, len(g))
-	for i, p := range g {
-		names[i] = Name(p.Object)
-		if i > 0 && p.Object.Kind == g[i-1].Object.Kind {
-			names[i] = path.Join(p.Object.Namespace, p.Object.Name)
-		}
-	}
-	return output.ListLine(prefix, names, output.MaxListed)
+	return prefix + NameAll(output.MapSlice(g, func(p Point) inventory.Object { return p.Object }))
 }
 
-// Advice returns the cause and the fixes for the whole group. Where the objects differ, it gives those of the first as
-// an example, and isPartial reports whether the fixes then leave out something that another object needs.
-func (g Group) Advice() (advice advise.Advice, isPartial bool) {
+// NameAll names up to output.MaxNamed objects. It does not repeat a kind.
+func NameAll(objects []inventory.Object) string {
+	names := make([]string, len(objects))
+	for i, object := range objects {
+		names[i] = Name(object)
+		if i > 0 && object.Kind == objects[i-1].Kind {
+			names[i] = path.Join(object.Namespace, object.Name)
+		}
+	}
+	return output.Some(names, output.MaxNamed)
+}
+
+// Problem returns the cause for the whole group. If the objects word it differently, that of the first is an example.
+func (g Group) Problem() string {
 	first := g[0]
-	if len(g) == 1 {
-		return first.Advice, false
+	if slices.ContainsFunc(g, func(p Point) bool { return p.Problem != first.Problem }) {
+		return Example(first.Object) + ": " + first.Problem
 	}
-
-	advice = advise.Advice{Problem: first.Problem, Fixes: ForEach(first.Object, first.Fixes)}
-	if slices.ContainsFunc(g, func(p Point) bool { return !strings.HasPrefix(p.Problem, first.Problem) }) {
-		advice.Problem = Example(first.Object) + ": " + first.Problem
-	}
-
-	shown := output.Ways(advice.Fixes)
-	for i := range advice.Fixes {
-		shared := &advice.Fixes[i]
-		isShown := slices.ContainsFunc(shown, func(f fix.Fix) bool { return f.Text == shared.Text })
-
-		own := g.fixesLike(*shared)
-		if len(own) < len(g) {
-			shared.Text = Example(first.Object) + ", " + first.Fixes[i].Text
-			isPartial = isPartial || isShown
-		} else if !mergeEdits(shared, own) {
-			isPartial = isPartial || isShown
-		}
-	}
-	isPartial = isPartial || len(first.Fixes) == 0 && slices.ContainsFunc(g, func(p Point) bool { return len(p.Fixes) > 0 })
-	return advice, isPartial
+	return first.Problem
 }
 
-// fixesLike returns, for each object that has one, its fix with the text of a result of ForEach.
-func (g Group) fixesLike(shared fix.Fix) (found []fix.Fix) {
-	for _, p := range g {
-		fixes := ForEach(p.Object, p.Fixes)
-		if at := slices.IndexFunc(fixes, func(f fix.Fix) bool { return f.Text == shared.Text }); at >= 0 {
-			found = append(found, fixes[at])
-		}
-	}
-	return found
+// Members returns each object with its fixes.
+func (g Group) Members() []output.Member {
+	return output.MapSlice(g, func(p Point) output.Member { return MemberOf(p.Object, p.Fixes) })
 }
 
-// maxCommands limits the commands that a group joins on one line.
-const maxCommands = 3
-
-// mergeEdits tries to make the command or patch of shared cover all the fixes, and reports whether it does.
-func mergeEdits(shared *fix.Fix, all []fix.Fix) bool {
-	if shared.Command == "" {
-		return !slices.ContainsFunc(all, func(f fix.Fix) bool {
-			return f.Patch != shared.Patch || f.Manifest != shared.Manifest || f.Command != ""
-		})
-	}
-
-	var commands []string
-	for _, same := range output.GroupBy(all, func(f fix.Fix) string { return f.Command }) {
-		commands = append(commands, same[0].Command)
-	}
-	// A command that inspects a problem exits with status 1, which would skip the next one.
-	canJoin := len(commands) <= maxCommands && !slices.Contains(commands, "") && shared.Kind != fix.Inspect
-	if canJoin {
-		shared.Command = strings.Join(commands, " && ")
-	}
-	return canJoin || len(commands) == 1
+// MemberOf returns an object of a group with its fixes.
+func MemberOf(object inventory.Object, fixes []fix.Fix) output.Member {
+	return output.Member{Kind: object.Kind, Namespace: object.Namespace, Name: object.Name, Fixes: fixes}
 }
 
 // Entries formats an entry for each group. The causes that only one object has share that object's entry.
@@ -281,12 +197,10 @@ func (g Group) Describe() output.Entry {
 		return describe(cmp.Or(first.Title, Name(first.Object))+": ", first.Total, first.Conclusion)
 	}
 
-	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g.Heading(), Lines: []string{strings.TrimSpace(g.Names("  "))}}
-	advice, isPartial := g.Advice()
-	if advice.Problem != "" {
-		entry.Lines = append(entry.Lines, advice.Problem)
+	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g.Heading(), Lines: []string{g.Names("")}, Members: g.Members()}
+	if problem := g.Problem(); problem != "" {
+		entry.Lines = append(entry.Lines, problem)
 	}
-	entry.Fixes, entry.IsPartial = advice.Fixes, isPartial
 	return entry
 }
 
@@ -330,9 +244,9 @@ func objectEntry(label string, points []Point, width int) string {
 
 // DescribeStatement is like Describe for findings whose Problem is a whole sentence that names the object.
 func (g Group) DescribeStatement() output.Entry {
-	advice, isPartial := g.Advice()
-	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g[0].Problem, Lines: slices.Clone(g[0].Details), Fixes: advice.Fixes, IsPartial: isPartial}
+	entry := output.Entry{Severity: SeverityOf(g[0].Conclusion), Heading: g[0].Problem, Lines: slices.Clone(g[0].Details), Fixes: g[0].Fixes}
 	if len(g) > 1 && g[0].Object.Name != "" {
+		entry.Members = g.Members()
 		entry.Lines = append(entry.Lines, strings.TrimSpace(g[1:].Names(SameHolds)))
 	}
 	return entry
@@ -352,7 +266,7 @@ func Statements(groups []Group, width int) string {
 // Underived returns the Point for a Statement about a release that has not received its class.
 func Underived(namespace, name, class, cause string) Point {
 	point := Point{Object: inventory.Object{Kind: "HelmRelease", Namespace: namespace, Name: name}}
-	point.Problem = fmt.Sprintf("%s: class %s not received: %s", Name(point.Object), class, cause)
+	point.Advice = advise.Advice{Problem: fmt.Sprintf("class %s not received: %s", class, cause)}.About(Name(point.Object) + ": ")
 	return point
 }
 
@@ -362,14 +276,4 @@ const SameHolds = "  The same holds for "
 // Example introduces what is true of only one object of a group, as in "for shop/web".
 func Example(object inventory.Object) string {
 	return "for " + path.Join(object.Namespace, object.Name)
-}
-
-// ForEach words the fixes of a workload for its whole group.
-func ForEach(workload inventory.Object, fixes []fix.Fix) []fix.Fix {
-	return output.MapSlice(fixes, func(f fix.Fix) fix.Fix {
-		if workload.Name != "" {
-			f.Text = strings.ReplaceAll(f.Text, workload.Kind+" "+workload.Name, "each of these workloads")
-		}
-		return f
-	})
 }

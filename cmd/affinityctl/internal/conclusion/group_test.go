@@ -23,9 +23,20 @@ func deniedPoint(namespace, name, problem string, fixes ...fix.Fix) Point {
 	}
 }
 
+// withCause gives a Point a cause that does not depend on its text.
+func withCause(p Point, term string) Point {
+	p.Cause = advise.Cause{Reason: p.Reason, Term: term}
+	return p
+}
+
 func misspelled(name, class string) Point {
-	return deniedPoint("shop", name, "Deployment "+name+" names "+class,
-		fix.Fix{Kind: fix.NameClass, Text: "correct it on Deployment " + name, Command: "annotate " + name})
+	correct := fix.Fix{Kind: fix.NameClass, Text: "correct it", Command: "annotate " + name, Object: fix.Object{Kind: "Deployment", Name: name}}
+	correct.Preposition = "on"
+	return withCause(deniedPoint("shop", name, "Deployment "+name+" names "+class, correct), class)
+}
+
+func restarted(name, risk, patch string) Point {
+	return deniedPoint("shop", name, "it has the old selector", fix.Fix{Text: "remove it", Patch: patch}.WithRisk(risk))
 }
 
 func reserved(namespace string) Point {
@@ -37,13 +48,13 @@ func reserved(namespace string) Point {
 
 func lackingRoom(name, class string) Point {
 	p := deniedPoint("shop", name, class+" has no room for "+name)
-	p.Cause = &restart.Cause{Kind: restart.CauseCapacity, Classes: []string{class}, Detail: name}
+	p.Cause = advise.Cause{NoNode: restart.CauseCapacity, Classes: class}
 	return p
 }
 
 func warned(p Point) Point {
 	p.Result, p.Severity = diagnose.ResultTolerated, diagnose.Warning
-	p.Problem += "; admitted in warn mode"
+	p.Cause, p.Problem = p.Advice.Key(), p.Problem+"; admitted in warn mode"
 	return p
 }
 
@@ -52,24 +63,35 @@ func TestEntries_PrintEachCauseOnce(t *testing.T) {
 		points []Point
 		want   string
 	}{
-		"the largest group is first, and joins a few commands": {[]Point{misspelled("a", "btach"), misspelled("b", "genral"), misspelled("c", "genral")}, `
+		"the largest group is first, and has each command": {[]Point{misspelled("a", "btach"), misspelled("b", "genral"), misspelled("c", "genral")}, `
 2 workloads would be denied (Reason)
   Deployment shop/b, shop/c
   for shop/b: Deployment b names genral
   fix: correct it on each of these workloads
-  run: annotate b && annotate c
+  run: annotate b
+  run: annotate c
 Deployment shop/a: new Pods would be denied (Reason)
   Deployment a names btach
   fix: correct it on Deployment a
   run: annotate a
 `},
-		"many commands are left to YAML": {[]Point{misspelled("a", "x"), misspelled("b", "x"), misspelled("c", "x"), misspelled("d", "x")}, `
-4 workloads would be denied (Reason)
-  Deployment shop/a, shop/b, shop/c, shop/d
-  for shop/a: Deployment a names x
-  fix: correct it on each of these workloads
-  run: annotate a
-  -o yaml has the fix for each of them
+		"a risk or a patch names its workloads": {[]Point{restarted("a", "it stops", "{}"), restarted("b", "", "{}"), restarted("c", "it stops", "[]")}, `
+3 workloads would be denied (Reason)
+  Deployment shop/a, shop/b, shop/c
+  it has the old selector
+  fix: remove it
+  risk for shop/a, shop/c: it stops
+  patch for shop/a, shop/b: {}
+  patch for shop/c: []
+`},
+		"each workload keeps its own first fix": {[]Point{restarted("a", "", ""), deniedPoint("shop", "b", "it has the old selector", fix.Fix{Text: "edit its chart"})}, `
+2 workloads would be denied (Reason)
+  Deployment shop/a, shop/b
+  it has the old selector
+  for shop/a:
+    fix: remove it
+  for shop/b:
+    fix: edit its chart
 `},
 		"the grant is second, without a command": {[]Point{reserved("shop"), reserved("blog")}, `
 2 workloads would be denied (Reason)
@@ -77,16 +99,17 @@ Deployment shop/a: new Pods would be denied (Reason)
   the pool is reserved
   fix: leave the pool
   patch: {}
-  or: as an admin, for shop/web, grant it to shop
-  -o yaml has the fix for each of them
+  or for shop/web: as an admin, grant it to shop
+  or for blog/web: as an admin, grant it to blog
 `},
 		"the mode of a namespace does not split a cause": {[]Point{warned(deniedPoint("blog", "a", "no such class")), deniedPoint("shop", "b", "no such class")}, `
 1 workload would be denied, 1 workload would violate the policy (Reason)
   Deployment shop/b, blog/a
-  no such class
+  for shop/b: no such class
 `},
-		"figures do not split a cause, but labels do": {[]Point{
-			deniedPoint("shop", "a", "it requests 500m in eu-1a"), deniedPoint("shop", "b", "it requests 2 in eu-1a"), deniedPoint("shop", "c", "it requests 2 in eu-1b"),
+		"the cause decides, and not the text": {[]Point{
+			withCause(deniedPoint("shop", "a", "it requests 500m in eu-1a"), "eu-1a"), withCause(deniedPoint("shop", "b", "other words"), "eu-1a"),
+			withCause(deniedPoint("shop", "c", "it requests 2 in eu-1b"), "eu-1b"),
 		}, `
 2 workloads would be denied (Reason)
   Deployment shop/a, shop/b
@@ -116,13 +139,20 @@ Deployment shop/c: new Pods would be denied (Reason)
 	}
 }
 
-func TestGroupNames_FitOnOneLine(t *testing.T) {
+func TestEntry_NamesFiftyWorkloadsWithTheirCommands(t *testing.T) {
 	var g Group
-	for i := range 5 {
-		g = append(g, misspelled(fmt.Sprint(strings.Repeat("x", 50), i), "genral"))
+	for i := range output.MaxNamed + 2 {
+		g = append(g, misspelled(fmt.Sprint("workload-", i), "genral"))
 	}
-	if line := g.Names("  "); len(line) > output.MaxLine || !strings.HasSuffix(line, "x1 and 3 more") {
-		t.Errorf("got %d characters: %s", len(line), line)
+
+	text := g.Entry("", 0)
+	if !strings.Contains(text, "shop/workload-49 and 2 more") || strings.Count(text, "run: annotate") != output.MaxNamed {
+		t.Errorf("got %s", text)
+	}
+	for line := range strings.Lines(text) {
+		if len(line) > output.MaxLine+1 {
+			t.Errorf("a line has %d characters: %s", len(line), line)
+		}
 	}
 }
 

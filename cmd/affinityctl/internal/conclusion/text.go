@@ -154,6 +154,8 @@ func HeadlineWith(all, listed []scan.Conclusion, findings int) string {
 	switch {
 	case Fails(all...):
 		return "Problems found: " + counts + Others(0, others+findings)
+	case slices.ContainsFunc(all, func(c scan.Conclusion) bool { return c.Result == diagnose.ResultDenied }): // it wants no Pods
+		return "No Pod is denied now, but " + counts + Others(0, others+findings)
 	case counts != "":
 		return "No Pod seems to be blocked by a class, but " + counts + Others(0, others+findings)
 	}

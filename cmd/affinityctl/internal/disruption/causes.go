@@ -163,7 +163,7 @@ func NoPlaceCause(name string, preview *placement.Preview, possible []string) ou
 	if len(cause.Obstacles) > 0 {
 		stage = cause.Obstacles[0].Stage
 	}
-	cause.Fixes = []fix.Fix{advise.FixForStage(stage)}
+	cause.Fixes = advise.ForStage(stage)
 	return cause
 }
 

@@ -38,8 +38,8 @@ type Entry struct {
 	Obstacles []Obstacle
 	Lines     []string
 	Fixes     []fix.Fix
-	IsPartial bool // some of the objects need other Fixes
-	Option    Note // another way to run the command that avoids the problem
+	Members   []Member // takes the place of Fixes for several objects
+	Option    Note     // another way to run the command that avoids the problem
 
 	Header []string // of a table below the text
 	Rows   []Row

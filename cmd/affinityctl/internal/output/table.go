@@ -16,12 +16,13 @@ import (
 
 // Row is a row of a table, with an optional note that is printed below it.
 type Row struct {
-	Cells []string
-	Note  string       // one line, like a cell: a newline in it becomes a space
-	Lines []string     // further lines of the note
-	Fixes []review.Fix // the best one is printed below the note
-	Names []string     // the objects of the row, for -o name
-	More  []Row        // further notes with their fixes; they have no cells
+	Cells   []string
+	Note    string       // one line, like a cell: a newline in it becomes a space
+	Lines   []string     // further lines of the note
+	Fixes   []review.Fix // the best one is printed below the note
+	Members []Member     // takes the place of Fixes if they are for the following rows too
+	Names   []string     // the objects of the row, for -o name
+	More    []Row        // further notes with their fixes; they have no cells
 }
 
 // details formats the lines below the row.
@@ -32,7 +33,7 @@ func (row Row) details(width int) string {
 		for _, line := range append([]string{each.Note}, each.Lines...) {
 			text += formatNote(line, width)
 		}
-		if fix := Fix(each.Fixes, "  ", width); !slices.Contains(printed, fix) {
+		if fix := formatWays(waysOf(each.Fixes, each.Members), "  ", width); !slices.Contains(printed, fix) {
 			text += fix
 			printed = append(printed, fix)
 		}
@@ -99,7 +100,7 @@ func WrapLines(text string, width int) string {
 func Notes(notes []string, width int) string {
 	var b strings.Builder
 	for _, note := range notes {
-		b.WriteString(Wrap("note: "+note, width, 2))
+		b.WriteString(WrapClauses("note: "+note, width, 2))
 	}
 	return b.String()
 }

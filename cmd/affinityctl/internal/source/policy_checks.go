@@ -188,11 +188,11 @@ func checkClass(input *checks.Input, class checks.Class, st *state.State, scanne
 	for _, f := range checks.OfClass(input, &class) {
 		switch f.Reason {
 		case checks.ReasonNoNodes:
-			f.Fixes[0].Text = growth.Fixes[0].Text
+			f.Fixes[0].Text, f.Fixes[0].Wording = growth.Fixes[0].Text, growth.Fixes[0].Wording
 		case checks.ReasonNodesUntainted:
 			taint := advise.TaintFix(class.Compiled, input.Nodes)
 			if firstStep := taints.AdviceBeforeTainting(class.Compiled, st.Policy(), input.Nodes); firstStep != "" {
-				taint.Text, taint.Command = firstStep, ""
+				taint.Text, taint.Wording, taint.Command = firstStep, fix.Wording{}, ""
 			}
 			f.Fixes = fix.Order([]fix.Fix{taint})
 		}

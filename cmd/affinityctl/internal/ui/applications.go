@@ -218,7 +218,7 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 			v.Outside += row.Workload.CountOutside()
 		}
 	}
-	v.Headline, v.Workloads = whole.Headline(), len(whole.Workloads)
+	v.Headline, v.Workloads = whole.Summary(), len(whole.Workloads)
 	v.Rows, v.pages = paginate(req, v.Rows)
 	return &v, nil
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,10 +23,10 @@ type denialSection struct {
 
 // denialGroup is a cause with the denials that have it.
 type denialGroup struct {
-	advise.Advice
-	Denials   denials.Group
-	More      int  // denials that Denials leaves out
-	IsPartial bool // the fixes do not cover every workload
+	Problem string
+	Ways    []output.Way
+	Denials denials.Group
+	More    int // denials that Denials leaves out
 }
 
 // The indexes in denialSectionTitles. Each state has two sections: its denials at this index, and its warnings at
@@ -97,8 +97,8 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 			v.Sections = append(v.Sections, denialSection{Title: title})
 		}
 
-		group := denialGroup{}
-		group.Advice, group.IsPartial = same.Points().Advice()
+		points := same.Points()
+		group := denialGroup{Problem: points.Problem(), Ways: output.DescribeSharedWays(points.Members())}
 		group.Denials, group.More = firstRows(same, pageSize)
 		last := &v.Sections[len(v.Sections)-1]
 		last.Groups = append(last.Groups, group)

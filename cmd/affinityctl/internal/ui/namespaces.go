@@ -35,10 +35,10 @@ type namespaceFinding struct {
 
 // markRepeats makes each finding refer to the first row that has its cause.
 func markRepeats(rows []namespaceRow) {
-	first := map[conclusion.CauseKey]string{}
+	first := map[advise.Cause]string{}
 	for _, row := range rows {
 		for i, f := range row.Findings {
-			key := conclusion.Point{Object: *f.Object, Conclusion: scan.Conclusion{Advice: advise.Advice{Problem: cmp.Or(f.Problem, f.Message)}}}.Key()
+			key := f.Key()
 			row.Findings[i].SameAs = first[key]
 			first[key] = cmp.Or(first[key], row.Name)
 		}

@@ -180,7 +180,6 @@ func fillColumn(item *preview.Item, rows []nodeRow, column int) {
 	if item.Running {
 		*winner = cell{Kind: "running", Text: "keeps running"}
 	} else {
-		winner.Kind = "winner"
-		winner.Text += item.DescribeTie()
+		winner.Kind, winner.Text = "winner", winner.Text+item.DescribeTie()
 	}
 }

@@ -21,9 +21,14 @@ const MaxNames = 8
 type Advice struct {
 	Problem string    `json:"problem,omitempty"`
 	Fixes   []fix.Fix `json:"fixes,omitempty"` // the best one first
+
+	// Cause is the Problem as data, and may be zero; see Key. Quotes is the cause of another Advice that the Problem repeats.
+	Cause, Quotes Cause `json:"-"`
 }
 
-func newAdvice(problem string, fixes ...fix.Fix) Advice { return Advice{problem, fixes} }
+func newAdvice(problem string, fixes ...fix.Fix) Advice {
+	return Advice{Problem: problem, Fixes: fixes}
+}
 
 // OfVerdict returns the cause and the fixes of a verdict, without their patches.
 func OfVerdict(v *review.Verdict) Advice {
@@ -31,16 +36,12 @@ func OfVerdict(v *review.Verdict) Advice {
 	if !hasProblem {
 		return Advice{}
 	}
-	return Advice{cmp.Or(v.Problem, v.Message), withoutPatches(v.Fixes)}
+	return Advice{Problem: cmp.Or(v.Problem, v.Message), Fixes: withoutPatches(v.Fixes), Cause: causeOfVerdict(v)}
 }
 
 // Sentence returns the cause and the recommended fix on one line.
 func Sentence(a Advice) string {
-	if len(a.Fixes) == 0 {
-		return a.Problem
-	}
-	recommended := fix.Recommend(a.Fixes).Joined()
-	return a.Problem + "; " + recommended.String()
+	return fix.Clauses(a.Problem, fix.Recommend(a.Fixes).Joined().String())
 }
 
 // Entry is a finding with its advice, as a report lists it.
@@ -84,16 +85,17 @@ func Run(d *diagnose.Diagnosis, trials Trials) *Explanations {
 		unschedulable: a.findFixesForUnschedulable(),
 	}
 
-	// Describe each finding. For Pods that find no node, a simulation may find a better fix. offer then removes the
+	// Describe each finding. Pods that find no node get their fixes from one place. offer then removes the
 	// patches that are not known to work.
 	all := make([]Advice, len(d.Findings))
 	for i, f := range d.Findings {
 		advice := a.describe(f)
-		findsNoNode := f.Cause != nil || f.Kind == diagnose.PendingWithoutClass
+		advice.Cause = cmp.Or(advice.Cause, causeOfFinding(f))
+		findsNoNode := f.Cause != nil && f.Kind != diagnose.DriverMissing || f.Kind == diagnose.PendingWithoutClass || f.Kind == diagnose.NoDaemonNodes
 		// Only scalesFromZero promises that its class gets a node with the device, so the grant is worth mentioning.
 		mayNeedGrant := f.Growth.NewKind && f.Remedy.Device != nil && f.Remedy.Forbidden != nil
 		if findsNoNode || mayNeedGrant {
-			advice.Fixes = a.findFixes(f.Fact, advice.Fixes)
+			advice.Fixes = a.fixesForNoNode(f.Fact)
 		}
 		advice.Fixes = a.offer(f.Item, advice.Fixes)
 		all[i] = advice

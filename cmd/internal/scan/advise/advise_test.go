@@ -97,7 +97,7 @@ func TestOnItem_PodOutsideItsClass(t *testing.T) {
 		{"not governed yet", func(d *diagnose.Diagnosis) { d.Cluster.Adoption = true }, false, postponed, ""},
 		{"not injected yet", func(d *diagnose.Diagnosis) { d.Cluster.Injection = map[string]bool{"shop": true} }, false, postponed, ""},
 		{"exempt", func(d *diagnose.Diagnosis) { d.Items[1].Reason = review.Exempt }, false, "", ""},
-		{"would preempt", finding(diagnose.Preempts, diagnose.ReasonWouldPreempt, nil), false, "add capacity to the class for 1 more Pod", ""},
+		{"would preempt", finding(diagnose.Preempts, diagnose.ReasonWouldPreempt, nil), false, "add capacity to the nodes that it can use for 1 more Pod", ""},
 		{"stalls, and an edit helps", stalls, true, "set spec.strategy.rollingUpdate.maxUnavailable to 1, so that an old Pod stops first; each rollout then runs with one Pod fewer", ""},
 		{"stalls, and no edit helps", stalls, false, "replace all its Pods at once, for example by scaling it to zero and back; it is down meanwhile", ""},
 	} {
@@ -105,8 +105,8 @@ func TestOnItem_PodOutsideItsClass(t *testing.T) {
 			d := outsideDeployment()
 			tt.change(d)
 			best := cmp.Or(Run(d, tt.trials).OnItem(d.Items[1]).Fixes...)
-			if command, _, _ := strings.Cut(best.Command, " -n shop"); best.Text != tt.text || command != tt.command {
-				t.Errorf("got %q with command %q, want %q with %q", best.Text, best.Command, tt.text, tt.command)
+			if command, _, _ := strings.Cut(best.Command, " -n shop"); best.Line() != tt.text || command != tt.command {
+				t.Errorf("got %q with command %q, want %q with %q", best.Line(), best.Command, tt.text, tt.command)
 			}
 		})
 	}
@@ -148,7 +148,7 @@ func TestOnItem_OffersRestartCommandOnlyIfHarmless(t *testing.T) {
 			w.Items, status.Wanted, status.Strategy.MaxUnavailable = append(w.Items, d.Items[1]), 2, 1
 			tt.change(d)
 			best := Run(d, fixedTrials(!tt.stalls)).OnItem(d.Items[1]).Fixes[0]
-			if (best.Command != "") != (tt.cost == "") || !strings.Contains(best.Text, tt.cost) {
+			if (best.Command != "") != (tt.cost == "") || !strings.Contains(best.Line(), tt.cost) {
 				t.Errorf("got %q, want the cost %q", best, tt.cost)
 			}
 		})

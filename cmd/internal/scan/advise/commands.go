@@ -70,9 +70,10 @@ func needsDecision(kind fix.Kind) bool {
 
 // previewFix returns the fix that shows what rejects each node for a Pod or template.
 func previewFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
-	f := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: previewText}
+	const text = "see what rejects each node"
+	f := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: text}
 	if targetOf(c, it).unsaved {
-		f.Text += " with affinityctl preview -f FILE --explain"
+		f.Text = text + " with affinityctl preview -f FILE --explain"
 		return f
 	}
 
@@ -111,7 +112,7 @@ func exemptionFix(c *inventory.Cluster, it *admit.Item) fix.Fix {
 		workload.Kind, workload.Name, exemption.Spec.OwnerKind.Kind, workload.Namespace, labels.FormatLabels(stableLabels(it.Workload.Template())))
 	if reachesReservedNodes(c, it) { // offer no command, because other namespaces rely on those nodes
 		f.Manifest = manifestOf(exemption)
-		return withCost(f, "this may let Pods use reserved nodes")
+		return f.WithRisk("this may let Pods use reserved nodes")
 	}
 	return fixbuilder.WithDryRunOfCreation(f, manifestOf(exemption))
 }
@@ -167,7 +168,7 @@ func withDaemonExemption(it *admit.Item, f fix.Fix) fix.Fix {
 	}
 	if exemption := exemptionOf(it, "it must run on every node"); exemption != nil {
 		f.Manifest = manifestOf(exemption)
-		return withCost(f, "anyone there can use these labels")
+		return f.WithRisk("anyone in the namespace can use these labels")
 	}
 	return f
 }
@@ -193,7 +194,7 @@ func reachesReservedNodes(c *inventory.Cluster, it *admit.Item) bool {
 func governFix(namespace string, inject bool) fix.Fix {
 	f := fix.Fix{Kind: fix.Govern, Actor: fix.Admin, Text: "adopt the namespace", Object: fix.Object{Kind: state.Namespace.Kind, Name: namespace}}
 	if inject {
-		f.Text += " with injection"
+		f.Text = "adopt the namespace with injection"
 		return fixbuilder.WithAffinityctl(f, "adopt %s --apply --inject", namespace)
 	}
 	return fixbuilder.WithAffinityctl(f, "adopt %s --apply", namespace)

@@ -3,7 +3,6 @@ package advise
 import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -20,16 +19,16 @@ func (r *Explanations) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Ad
 	var noTrials Trials
 	switch deciding.Kind {
 	case diagnose.Unschedulable:
-		advice := describeUnschedulable(d, deciding.Item)
-		advice.Fixes = r.unschedulable[w]
+		advice := describeUnschedulable(d, deciding.Item).withFixes(r.unschedulable[w]...)
 		advice = newAdviser(d, noTrials).withNextStep(deciding.Item, advice)
 		return r.withOwnerPermission(deciding.Item, r.awaitingData.protect(deciding.Item, advice))
 	case diagnose.Rejected:
-		return describeRejectedPod(new(d.Obstacle(deciding.Item)))
+		obstacle := d.Obstacle(deciding.Item)
+		return describeObstacle(d, &obstacle).withFixes(untriedFixes(&obstacle)...)
 	case diagnose.AwaitsAutoscaler:
 		return describeUnschedulable(d, deciding.Item)
 	case diagnose.RoomInDoubt:
-		return OfCapacity(deciding.Fact)
+		return ofCapacity(deciding.Fact)
 	case diagnose.Unverified:
 		return describeUnverified(deciding.Fact)
 	}
@@ -41,7 +40,7 @@ func (r *Explanations) OnConclusion(d *diagnose.Diagnosis, w *admit.Workload) Ad
 }
 
 // findFixesForUnschedulable returns the fixes for the workloads whose conclusion is Unschedulable. The policy is not
-// the cause, so Run has no finding to advise on, but a class may still give the Pods a node.
+// the cause, so Run has no finding to advise on.
 func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 	fixes := map[*admit.Workload][]fix.Fix{}
 	for w, summary := range a.Summaries {
@@ -54,11 +53,8 @@ func (a *adviser) findFixesForUnschedulable() map[*admit.Workload][]fix.Fix {
 		switch source := deciding.Item.TemplateOrSelf(); {
 		case hasForbiddenClass(a.Cluster, source):
 			fixes[w] = a.fixesForPendingViolator(source, source.Review.NextVerdict)
-		case obstacle.Kind == diagnose.NoFit && obstacle.Cause.Kind == restart.CauseRollout: // the update strategy is at fault
-			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, describeCause(&obstacle).Fixes))
 		case obstacle.Kind == diagnose.NoFit:
-			obstacle.Kind = diagnose.Unschedulable
-			fixes[w] = a.offer(deciding.Item, a.findFixes(&obstacle, nil))
+			fixes[w] = a.offer(deciding.Item, a.fixesForNoNode(&obstacle))
 		case obstacle.Kind == diagnose.None && deciding.Item.AwaitsDeletion():
 			fixes[w] = []fix.Fix{a.replacePending(targetOf(a.Cluster, deciding.Item), unschedulablePods(w))}
 		}
@@ -72,16 +68,16 @@ func describeUnschedulable(d *diagnose.Diagnosis, it *admit.Item) Advice {
 	switch obstacle.Kind {
 	case diagnose.None: // only the Pod's verdict or its status explains why it is Pending
 		if source := it.TemplateOrSelf(); hasForbiddenClass(d.Cluster, source) {
-			return newAdvice("it finds no node, and " + OfVerdict(source.Review.NextVerdict).Problem)
+			return OfVerdict(source.Review.NextVerdict).About("it finds no node, and ")
 		}
 		if it.AwaitsDeletion() {
-			return newAdvice("Pod " + it.Object.Name + " is Pending and has an older template, and a StatefulSet does not replace such a Pod")
+			return newAdvice("is Pending and has an older template, and a StatefulSet does not replace such a Pod").About("Pod " + it.Object.Name + " ")
 		}
-		return newAdvice("the scheduler reports: " + it.Unschedulable)
+		return Advice{Problem: "the scheduler reports: " + it.Unschedulable, Quotes: FromScheduler}
 	case diagnose.AwaitsAutoscaler:
 		return newAdvice(describeScaling(&obstacle))
 	}
-	return newAdvice(describeObstacle(d, &obstacle).Problem)
+	return describeNoNode(d, &obstacle)
 }
 
 // describeUnverified explains why nothing shows that a new Pod would run.
@@ -90,7 +86,7 @@ func describeUnverified(f *diagnose.Fact) Advice {
 	case f.Item != nil && f.Item.IsManagedElsewhere():
 		return newAdvice("spec.managedBy leaves it to another controller, which may run its Pods in another cluster")
 	case f.Restart.Doubt != "":
-		return OfDoubt(f.Restart.Doubt)
+		return OfUnknownRestart(f.Restart)
 	case f.Err != nil:
 		return OfDoubt(f.Err.Error())
 	}

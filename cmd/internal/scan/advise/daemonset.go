@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 )
 
-// OfReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
+// adviseOnReservations explains the Pod or template of a DaemonSet whose Pods would be denied on reserved nodes that are yet
 // to join.
-func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice {
+func (a *adviser) adviseOnReservations(it *admit.Item) Advice {
 	nodes := it.DaemonNodes
 	classes := nodes.Reservations.Classes
 	problem := fmt.Sprintf("its Pods will be denied on reserved nodes that join class %s, and those denials can keep it off other nodes too",
@@ -25,14 +25,14 @@ func OfReservations(d *diagnose.Diagnosis, trials Trials, it *admit.Item) Advice
 	}
 
 	if nodes.Reservations.RestartExcludes {
-		return newAdvice(problem, newAdviser(d, trials).restartForExclusion(it))
+		return newAdvice(problem, a.restartForExclusion(it))
 	}
 
 	exclude := correct("before the nodes join, exclude them in its node affinity")
-	permit := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for its namespace, if it must run on every node"}
+	permit := fixbuilder.ExemptEveryNode
 	if it.Request.Pod.MayBeNodeAgent() { // the new nodes may need it
-		exclude.Text = "if it need not run there, exclude those nodes in its node affinity before they join"
-		permit.Text = "create an AffinityExemption for this node agent"
+		exclude = correct("exclude those nodes in its node affinity before they join").If("if it need not run there")
+		permit = fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "create an AffinityExemption for this node agent"}
 	}
 	return newAdvice(problem, exclude, withDaemonExemption(it, permit))
 }
@@ -44,7 +44,8 @@ func OfOrdinaryAgent(classes []string) Advice {
 		fmt.Sprintf("misses the reserved nodes of class %s, because its template has the annotation %s=false",
 			bounded.JoinTruncated(classes, MaxNames, len(classes)), affinityclass.NodeAgentAnnotation),
 		fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "check whether it needs those nodes"},
-		fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "if you trust its template on them, remove that annotation with kubectl edit, which restarts its Pods"})
+		fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "remove that annotation with kubectl edit",
+			Wording: fix.Wording{Condition: "if you trust its template on them", Risk: "this restarts its Pods"}})
 }
 
 // OfLostDelivery explains a DaemonSet that may leave a class which its chart no longer gets.
@@ -61,22 +62,13 @@ func OfNewDelivery(class string, outside int) Advice {
 		correct("keep the class and the delivery of the release, or deliver the class only to values that this DaemonSet does not use"))
 }
 
-// describeNoDaemonNodes explains a DaemonSet that no node accepts. A DaemonSet gets no default class, so it may lack only the
-// tolerations of that class.
-func (a *adviser) describeNoDaemonNodes(f *diagnose.Fact) Advice {
+// describeNoDaemonNodes explains a DaemonSet that no node accepts.
+func describeNoDaemonNodes(f *diagnose.Fact) Advice {
 	const symptom = "no node accepts its Pods: "
-	names := fixbuilder.TaintNames(f.Remedy.Taints)
-	if len(names) == 0 {
-		return newAdvice(symptom+"none matches its "+constraints.Describe(f.Restart.Failure.Pod),
-			correct("correct that constraint, or label the nodes on which it should run"))
+	if names := fixbuilder.TaintNames(f.Remedy.Taints); len(names) > 0 {
+		return newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + listNames(names) + ")")
 	}
-
-	advice := newAdvice(symptom + "every node that it selects has a taint that it does not tolerate (" + bounded.JoinTruncated(names, MaxNames, len(names)) + ")")
-	policies := a.Cluster.Policy()
-	if class, err := policies.Class(policies.NamespacePolicy(f.Item.Object.Namespace).Default); err == nil && !f.Limit.HasClasses() {
-		advice.Fixes = a.newSearch(f, f.Item).NameOneOf([]*affinityclass.Class{class})
-	}
-	return advice
+	return newAdvice(symptom + "none matches its " + constraints.Describe(f.Restart.Failure.Pod))
 }
 
 func losesAllNodes(it *admit.Item) bool { return it.DaemonNodes != nil && it.DaemonNodes.LosesAll }

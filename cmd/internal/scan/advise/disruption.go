@@ -17,16 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 )
 
-// This file finds out what a change costs the Pods that exist. Each cost is a clause for the text of a fix, and is
+// This file finds out what a change costs the Pods that exist. Each cost is the Risk of a fix, and is
 // empty if nothing is lost.
-
-// withCost appends a cost to the text of a fix.
-func withCost(f fix.Fix, cost string) fix.Fix {
-	if cost != "" {
-		f.Text += "; " + cost
-	}
-	return f
-}
 
 // unschedulablePods returns the Pods for which the scheduler has found no node.
 func unschedulablePods(w *admit.Workload) []*admit.Item {
@@ -57,10 +49,7 @@ func (a *adviser) costOfRestart(w *admit.Workload) string {
 	}
 
 	threat := "its new Pods may leave no node for those of " + describeObjects([]inventory.Object{victim.Object})
-	if own == "" {
-		return threat
-	}
-	return own + "; " + threat
+	return fix.Clauses(own, threat)
 }
 
 // costToItself returns what a restart costs the restarted workload.
@@ -136,22 +125,22 @@ func costOfBudgets(trials Trials, stopped []*admit.Item) string {
 }
 
 // describeReplacement says how to replace Pods of a workload that have no node, and what that costs.
-func describeReplacement(w *admit.Workload, pending []*admit.Item) string {
+func describeReplacement(w *admit.Workload, pending []*admit.Item) (step, risk string) {
 	// A Job does not count the Pods that a suspension removes as failed.
-	const suspend = "suspend the Job until its Pods are gone, and resume it; deleting them instead can make the Job fail"
+	const suspend, deletionFails = "suspend the Job until its Pods are gone, and resume it", "deleting its Pods instead can make the Job fail"
 	isJob := w.Kind == inventory.Job || w.Kind == inventory.CronJob
 
 	switch cost := costOfDeleting(pending); {
 	case isJob && diagnose.QueueOf(w) != "": // Kueue owns spec.suspend, and would resume the Job at once
-		return "decide whether to delete the Job and submit it to Kueue again; this discards its progress"
+		return "decide whether to delete the Job and submit it to Kueue again", "this discards its progress"
 	case isJob && len(runningPods(w)) > 0:
-		return "let its running Pods finish, or accept that they lose their work; then " + suspend
+		return "let its running Pods finish, or accept that they lose their work; then " + suspend, deletionFails
 	case isJob:
-		return suspend
+		return suspend, deletionFails
 	case cost != "":
-		return "decide whether to delete the Pending Pods; " + cost
+		return "decide whether to delete the Pending Pods", cost
 	}
-	return "delete the Pending Pods"
+	return "delete the Pending Pods", ""
 }
 
 // costOfDeleting returns the cost of deleting Pods. It is empty if their controllers replace them and no work is

@@ -1,20 +1,26 @@
-// Package advise is the fifth stage of a scan. It writes the text of each finding, and chooses its fixes.
-// Other files propose fixes. offer.go sorts them with fix.Order, tries the first, and alone decides which patches
-// and commands a report prints.
+// Package advise is the fifth stage of a scan. It describes each finding, and is the only place that turns the cause of a
+// finding into fixes, for every command and page.
+//
+//	findings.go, pending.go   what is wrong, in words; cause.go has the same as data
+//	no_node.go                the fixes for a Pod that finds no node
+//	search*.go                the edits of a workload that a trial can make
+//	untried.go                the fixes that follow from a cause alone, such as a node
+//	verdicts.go               the fixes of the server's verdict, completed with what a scan knows
+//	change.go                 the fixes for what only a comparison of two scans shows
+//	offer.go                  sorts fixes, tries the first, and alone decides which patches and commands are printed
 //
 // docs/reference/messages.md#fixes says how fixes are ordered, and when a fix has a command.
 //
 // # Changes
 //
-// The correction of a change (CorrectChange) comes from comparing the policy and the nodes before and after
-// it. It is not simulated, and exists only for a line that the change drops or misspells. If a change has no other fix,
-// package compare adds a general one from last_resort.go.
+// The correction of a change (CorrectChange) comes from comparing the policy and the nodes before and after it; see
+// package correction. It is not simulated.
 //
 // # Tolerations and other classes
 //
 // A toleration or another class opens more nodes to a workload, so a successful simulation is not enough to
 // advise one. A toleration is advised only if the change adds that taint, the workload tolerated it before, or
-// all nodes of its class have it. A NoExecute taint needs more care, because an admin may be emptying the node.
+// all nodes that it asks for have it. A NoExecute taint needs more care, because an admin may be emptying the node.
 // Another class is advised only if the present class is the cause, or the workload needs a device, a volume or
 // the nodes of the other class. If no other node suits the Pod, that class is advised even while it is full.
 //

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// describe returns the text of a finding, and the fixes that need no simulation. The cases are grouped like the
+// describe returns the text of a finding, and its fixes unless fixesForNoNode chooses those. The cases are grouped like the
 // kinds in package diagnose.
 func (a *adviser) describe(f *diagnose.Finding) Advice {
 	it := f.Item
@@ -32,26 +32,25 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 	case diagnose.NoFit, diagnose.ClassFull, diagnose.Queued, diagnose.OwnConstraints, diagnose.CannotMove, diagnose.CannotStart,
 		diagnose.CannotRestart, diagnose.NextRolloutStalls, diagnose.EmptyClass, diagnose.EmptyClassWhileRunning, diagnose.LacksResource,
 		diagnose.RolloutStalled:
-		cause := describeCause(f.Fact)
-		return Advice{describeSymptom(f.Fact) + ": " + cause.Problem, cause.Fixes}
+		return describeObstacle(a.Diagnosis, f.Fact).About(describeSymptom(f.Fact) + ": ")
 
 	// A new Pod may lack room.
 	case diagnose.AwaitsAutoscaler, diagnose.RoomInDoubt, diagnose.PreemptsForNow:
-		return OfCapacity(f.Fact)
+		return ofCapacity(f.Fact)
 
 	// A restart is not known to be safe.
 	case diagnose.Displaces, diagnose.MayDisplace:
 		rival := describeObjects([]inventory.Object{f.Restart.Displaces.Object})
 		problem := fmt.Sprintf("%s may have no room both for it and for %s, which needs the same nodes", f.Limit, rival)
-		return newAdvice(problem, addCapacity(it, nil))
+		return newAdvice(problem, makeRoom(&diagnose.Fact{Item: it, Limit: f.Limit}))
 	case diagnose.Preempts:
-		return OfPreemption(it, f.Restart)
+		return OfPreemption(it, a.LimitOf(it), f.Restart)
 	case diagnose.InDoubt, diagnose.InDoubtWhileIdle:
-		return OfDoubt(f.Restart.Doubt)
+		return OfUnknownRestart(f.Restart)
 
 	// A Pod is Pending now.
 	case diagnose.PendingWithoutClass:
-		return a.describePendingAnyway(f.Fact)
+		return describePendingAnyway(f.Fact)
 	case diagnose.PendingUntilRecreated, diagnose.PendingUntilChange:
 		if removal := describeRemoval(it); removal != "" {
 			return newAdvice("Pending: "+removal, fixbuilder.KeepInjection)
@@ -62,7 +61,7 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		return a.adviseOnStale(f)
 	case diagnose.DriverMissing:
 		problem := fmt.Sprintf("its volume cannot be mounted, because node %s lacks the CSI driver %s", f.Node, f.Cause.Term)
-		return newAdvice(problem, fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "run the node plugin of that driver there; " + checkNodePlugin})
+		return newAdvice(problem, RunDriver("that driver", "there"))
 	case diagnose.AwaitsVolume:
 		problem := fmt.Sprintf("Pod %s is Pending, and its claim %s has no volume yet", it.Object.Name, f.Claim)
 		return newAdvice(problem, fix.Fix{Kind: fix.Inspect, Actor: fix.User,
@@ -102,10 +101,10 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 
 	// Other faults of a workload.
 	case diagnose.OnReservedNode:
-		return Advice{describeReservedNode(f.Fact), reservedNodeFixes(a.Cluster, a.restarts, f.Fact)}
+		return newAdvice(describeReservedNode(f.Fact), reservedNodeFixes(a.Cluster, a.restarts, f.Fact)...)
 	case diagnose.JobDenied:
 		problem := fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed", it.TemplateOf.Owner.Name)
-		return Advice{problem, a.jobFixes(it)}
+		return newAdvice(problem, a.jobFixes(it)...)
 	case diagnose.HookUnlabelled:
 		return newAdvice("a Helm hook has no Flux label, so the class of its release does not apply to it",
 			correct("in the chart, give the hook the label "+lineage.LabelFluxName+" with the name of its HelmRelease"))
@@ -120,11 +119,11 @@ func (a *adviser) describe(f *diagnose.Finding) Advice {
 		return newAdvice("in deny mode, cert-manager gets no new Pod while the admission server is down. If it issues the server's certificate and that expires, neither can recover", leaveDenyMode)
 	case diagnose.TemplateOutdated:
 		if it.DaemonNodes.Reservations.AwaitsNodes {
-			return OfReservations(a.Diagnosis, a.trials, it)
+			return a.adviseOnReservations(it)
 		}
 		return newAdvice(describeOutdatedTemplate(it.DaemonNodes), a.restarts.fixFor(targetOf(a.Cluster, it)))
 	case diagnose.NoDaemonNodes:
-		return a.describeNoDaemonNodes(f.Fact)
+		return describeNoDaemonNodes(f.Fact)
 	case diagnose.QueuedByKueue:
 		return describeQueue(f.Queue)
 
@@ -257,7 +256,7 @@ func (a *adviser) jobFixes(job *admit.Item) []fix.Fix {
 	if refs := job.TemplateOf.Owner.Owners; len(refs) > 0 {
 		f.Text = fmt.Sprintf("correct %s %s first, and then delete the Job, so that it is replaced", refs[0].Kind, refs[0].Name)
 	}
-	return []fix.Fix{withCost(f, "this discards the Job's progress")}
+	return []fix.Fix{f.WithRisk("this discards the Job's progress")}
 }
 
 func describeObservedDenial(w *admit.Workload, denial *corev1.Event) Advice {
@@ -277,10 +276,11 @@ func describeObservedDenial(w *admit.Workload, denial *corev1.Event) Advice {
 }
 
 func describeOwnerless(pods []inventory.Object) Advice {
-	problem := "the server recently denied it, and it has no owner that would show the failure"
+	var others string
 	if len(pods) > 1 {
-		problem += "; the same applies to " + describeObjects(pods[1:])
+		others = "the same applies to " + describeObjects(pods[1:])
 	}
+	problem := fix.Clauses("the server recently denied it, and it has no owner that would show the failure", others)
 	inspect := fix.Fix{Kind: fix.Inspect, Actor: fix.User, Text: "read the denial and its fix"}
 	return newAdvice(problem, fixbuilder.WithAffinityctl(inspect, "denials -n %s", pods[0].Namespace))
 }

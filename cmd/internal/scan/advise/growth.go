@@ -11,17 +11,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/cmd/internal/nodepool"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file says why an autoscaler may add a node, or why it does not.
 
-// checkSelector starts the fix for a class without nodes, whose selector may be misspelled. That selector follows.
-const checkSelector = "correct the selector of the class, or add a node with "
-
-const declareGrowth = "; if cluster-autoscaler does that, set scalesFromZero"
+const declareGrowth = "if cluster-autoscaler does that, set scalesFromZero"
 
 // describeScaling explains a fact of the kind AwaitsAutoscaler.
 func describeScaling(f *diagnose.Fact) string {
@@ -48,47 +45,63 @@ func namePools(g diagnose.Growth) string {
 }
 
 // OfClassGrowth describes a result of Diagnosis.GrowthOfClass. The problem continues a sentence that starts with the class.
-func OfClassGrowth(class *affinityclass.Class, g diagnose.Growth) Advice {
-	text := checkSelector + class.String()
-	switch {
-	case g.Expected:
+func OfClassGrowth(class *affinityclass.Class, g diagnose.Growth, nodes []*corev1.Node) Advice {
+	if g.Expected {
 		return newAdvice("has no ready node now, but " + describeExpectedNode(g, "it"))
-	case g.PoolRefusal != nil:
-		_, text = describePoolRefusal(g.PoolRefusal)
-	case g.IsRefused():
-		text = fixForRefusal(g)
-	case g.Undeclared:
-		text += declareGrowth
 	}
-	return newAdvice("has no nodes, so its Pods stay Pending", fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text})
+	return newAdvice("has no nodes, so its Pods stay Pending", fillClass(nodelimit.Limit{Classes: []*affinityclass.Class{class}}, g, nodes, ""))
 }
 
-// withAutoscalerNote adds why no autoscaler helps to the advice on a Pod that finds no node.
-func withAutoscalerNote(advice Advice, f *diagnose.Fact) Advice {
-	g := f.Growth
-	addsNodes := len(advice.Fixes) > 0 && advice.Fixes[0].Kind == fix.AddNodes
-
-	// A NodePool's limit, taint or condition is more precise than Karpenter's message. A missing device is only a guess.
-	isExplainedByPool := g.PoolRefusal != nil && g.PoolRefusal.Device == ""
-	switch {
-	case g.IsRefused() && !isExplainedByPool:
-		advice.Problem += "; " + quoteAutoscaler(g)
-		if addsNodes {
-			advice.Fixes[0].Text = fixForRefusal(g) + "; a correction of the class applies only to new Pods"
-		}
-	case g.PoolRefusal != nil:
-		problem, text := describePoolRefusal(g.PoolRefusal)
-		advice.Problem += "; " + problem
-
-		// If the class has other nodes, a pool with a taint or without the device is probably meant for other Pods.
-		suitsPod := g.PoolRefusal.Taint == "" && g.PoolRefusal.Device == ""
-		if addsNodes && (suitsPod || f.Cause.Kind == restart.CauseNoNode) {
-			advice.Fixes[0].Text = text
-		}
-	case g.Undeclared && addsNodes:
-		advice.Fixes[0].Text += declareGrowth
+// fillClass returns the fix for a class that has no node. zone is a label that the node also needs, or "".
+func fillClass(limit nodelimit.Limit, g diagnose.Growth, nodes []*corev1.Node, zone string) fix.Fix {
+	labels := limit.Selector()
+	if zone != "" {
+		labels += " and " + zone
 	}
-	return advice
+
+	text := "correct the selector of the class"
+	for _, class := range limit.Classes {
+		if typo, found := findMisspelledLabel(class.Scheduling().NodeSelector, nodes); found {
+			text = "correct the selector of the class to " + typo.meant()
+		}
+	}
+	const isEmpty = true
+	return unlessAutoscaled(fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: text + ", or add a node with " + labels}, g, isEmpty)
+}
+
+// isRefusedByAutoscaler reports whether an autoscaler's message is the best account of why it adds no node. A NodePool's limit,
+// taint or condition is more precise than Karpenter's message. A missing device is only a guess.
+func isRefusedByAutoscaler(g diagnose.Growth) bool {
+	return g.IsRefused() && (g.PoolRefusal == nil || g.PoolRefusal.Device != "")
+}
+
+// describeRefusal says why no autoscaler adds a node, or returns "".
+func describeRefusal(g diagnose.Growth) (problem string) {
+	switch {
+	case isRefusedByAutoscaler(g):
+		problem = quoteAutoscaler(g)
+	case g.PoolRefusal != nil:
+		problem, _ = describePoolRefusal(g.PoolRefusal)
+	}
+	return problem
+}
+
+// unlessAutoscaled returns a fix that adds nodes by hand, or else the fix for the autoscaler that should have added them.
+// isEmpty is true if the class has no node.
+func unlessAutoscaled(byHand fix.Fix, g diagnose.Growth, isEmpty bool) fix.Fix {
+	f := byHand
+	switch pool := g.PoolRefusal; {
+	case isRefusedByAutoscaler(g):
+		f.Text, f.Remark = fixForRefusal(g), "a correction of the class applies only to new Pods"
+	case pool != nil:
+		// If the class has other nodes, a pool with a taint or without the device is probably meant for other Pods.
+		if suitsPod := pool.Taint == "" && pool.Device == ""; suitsPod || isEmpty {
+			_, f.Text = describePoolRefusal(pool)
+		}
+	case g.Undeclared:
+		f.Remark = declareGrowth
+	}
+	return f
 }
 
 func fixForRefusal(g diagnose.Growth) string {
@@ -123,16 +136,3 @@ func describePoolRefusal(r *nodepool.Refusal) (problem, fixText string) {
 	}
 	return tainted, fmt.Sprintf("add a toleration for %s to the class, if its Pods should run in %s", r.Taint, pool)
 }
-
-// OfEmptiedClass explains why scalesFromZero does not excuse an edit that leaves a class without nodes.
-func OfEmptiedClass() Advice {
-	return newAdvice("its class would have no nodes and no NodePool, and scalesFromZero does not show that an autoscaler can add such a node", startOneNode)
-}
-
-// OfNarrowedClass is like OfEmptiedClass for an edit that takes away only the nodes that a workload needs.
-func OfNarrowedClass(cause *restart.Cause) Advice {
-	return newAdvice(fmt.Sprintf("its class would lose the nodes that it needs (%s), and scalesFromZero does not show that an autoscaler can add others",
-		cmp.Or(cause.Detail, cause.Term)), startOneNode)
-}
-
-var startOneNode = fix.Fix{Kind: fix.AddNodes, Actor: fix.Admin, Text: "start one node in the empty pool first"}

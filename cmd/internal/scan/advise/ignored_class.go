@@ -16,8 +16,8 @@ func (r *Explanations) withOwnerPermission(it *admit.Item, advice Advice) Advice
 	}
 
 	ignored := it.Workload.IgnoredClass
-	permission := fix.AddOwnerKinds(ignored.Forbidden...)
-	effect := fmt.Sprintf("; new Pods then get the class %q of %s %s", ignored.Class, ignored.NamedBy.Kind, ignored.NamedBy.Name)
+	permission := fix.AddOwnerKinds(ignored.Forbidden)
+	effect := fmt.Sprintf("new Pods then get the class %q of %s %s", ignored.Class, ignored.NamedBy.Kind, ignored.NamedBy.Name)
 
 	// No trial has placed the Pods in that class, so only those that do not run may be replaced.
 	if it.Workload.Pending > 0 && r.awaitingData[it.Workload] == nil {
@@ -25,12 +25,12 @@ func (r *Explanations) withOwnerPermission(it *admit.Item, advice Advice) Advice
 	} else {
 		effect += ", so check again before a restart"
 	}
-	permission.Text += effect
+	permission.Remark = effect
 
 	// Another class on that owner would be ignored too. The verdict's fix is the same permission, without the entry.
 	others := slices.DeleteFunc(slices.Clone(advice.Fixes), func(f fix.Fix) bool {
 		repeatsPermission := it.ForbiddenOwner() != "" && slices.Contains(it.Review.Verdict.Fixes, f)
 		return f.Kind == fix.NameClass || f.Kind == fix.ChooseClass || repeatsPermission
 	})
-	return Advice{advice.Problem, slices.Concat([]fix.Fix{permission}, others)}
+	return advice.withFixes(slices.Concat([]fix.Fix{permission}, others)...)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -29,7 +28,7 @@ func (a *adviser) withNextStep(it *admit.Item, advice Advice) Advice {
 	c := a.Cluster
 	unread := c.UnreadNodes()
 	if unread == nil {
-		return newAdvice(advice.Problem, previewFix(c, it))
+		return advice.withFixes(previewFix(c, it))
 	}
 	if !apierrors.IsForbidden(unread) {
 		return advice
@@ -44,7 +43,7 @@ func (a *adviser) withNextStep(it *admit.Item, advice Advice) Advice {
 		guesses = []fix.Fix{correct("relax the Pod affinity, anti-affinity or spread that the scheduler names, or run fewer replicas")}
 	case rejection.ByRequests && reservedClass == nil: // otherwise the request is for a device, and no smaller one would fit
 		w := targetOf(c, it)
-		lower := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if it can run with less, lower its requests", Field: w.editable().Path("spec.containers")}
+		lower := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "lower its requests", Field: w.editable().Path("spec.containers")}.If("if it can run with less")
 		guesses = []fix.Fix{w.thenReplacePending(lower)}
 	default:
 		guesses = slices.Concat(a.correctKnownMistakes(it), a.nameSelectedClass(it))
@@ -68,7 +67,7 @@ func (a *adviser) correctKnownMistakes(it *admit.Item) (fixes []fix.Fix) {
 		fixes = a.fixesForPendingViolator(source, v)
 	}
 	for _, m := range v.Facts.Mistakes {
-		m.Fix.Text, m.Fix.Field = m.Problem+"; "+m.Fix.Text, m.Field
+		m.Fix.Remark, m.Fix.Field = "its "+m.Problem, m.Field
 		fixes = append(fixes, w.thenReplacePending(m.Fix))
 	}
 	return fixes
@@ -97,14 +96,14 @@ func (a *adviser) nameSelectedClass(it *admit.Item) []fix.Fix {
 }
 
 func isKeptOffByTaint(it *admit.Item) bool {
-	return it.Governed && strings.Contains(it.Unschedulable, "untolerated taint")
+	return it.Governed && restart.ParseRejection(it.Unschedulable, nodelimit.Limit{}).ByTaint
 }
 
 // chooseUntried returns the fix that names one of the classes. No trial is possible, so it ends with a remark on the evidence.
 func (a *adviser) chooseUntried(it *admit.Item, classes []*affinityclass.Class, remark string) []fix.Fix {
-	fixes := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, it.TemplateOrSelf()).Choose(classes)
+	fixes := a.searchFor(it).choose(classes)
 	for i := range fixes {
-		fixes[i].Text += "; " + remark
+		fixes[i].Remark = fix.Clauses(fixes[i].Remark, remark)
 	}
 	return fixes
 }

@@ -81,15 +81,15 @@ func (a *adviser) offer(it *admit.Item, proposed []fix.Fix) []fix.Fix {
 // offerPatch returns a fix as a report may print it. Only the best fix is tried, and the outcome of the trial decides
 // what the fix keeps:
 //
-//   - Pending: some Pod would not run. The fix loses its patch, and its text says that it is not enough.
-//   - Unknown, which includes a fix that was not tried: the fix loses its patch, but its text still gets the further
+//   - Pending: some Pod would not run. The fix loses its patch, and says that it is not enough.
+//   - Unknown, which includes a fix that was not tried: the fix loses its patch, but still gets the further
 //     steps and the cost of the change (step 2).
-//   - Runs: all Pods would run. The fix keeps its patch, and its text gets the same additions.
+//   - Runs: all Pods would run. The fix keeps its patch, and gets the same additions.
 //
 // With the outcome Runs, the fix also gets a command if the change:
 //
 //   - stops no running Pod;
-//   - gives up nothing that somebody chose;
+//   - has no condition, and gives up nothing that somebody chose;
 //   - would not be reverted by a chart or a GitOps tool that deploys the workload.
 func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	// 1. Try the patch.
@@ -110,8 +110,7 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 		f.Patch = ""
 	}
 	if outcome == restart.Pending {
-		f.Text += "; that alone would not let all its Pods run"
-		return f
+		return f.WithRisk("that alone would not let all its Pods run")
 	}
 
 	// The remaining steps need the template of a built-in workload, and a patch that splitPatch understands.
@@ -128,14 +127,14 @@ func (a *adviser) offerPatch(w target, f fix.Fix, isBest bool) fix.Fix {
 	needsDeletion := w.Kind != inventory.Deployment && w.Kind != inventory.DaemonSet && w.Kind != inventory.CronJob
 	deletesPending := patch.editsPods() && isEditable && needsDeletion && w.Pending > 0
 	if deletesPending {
-		f.Text += ", and " + describeReplacement(w.Workload, unschedulablePods(w.Workload))
+		f = w.withReplacement(f, "")
 	}
 	if cost := costOfEdit(w.Workload, patch); cost != "" {
-		return withCost(f, cost)
+		return f.WithRisk(cost)
 	}
 
 	// 3. Add the command, if it is harmless.
-	if !allPodsRun || !isEditable || a.overridesChoice(w, f.Kind) {
+	if !allPodsRun || !isEditable || f.Condition != "" || a.overridesChoice(w, f.Kind) {
 		return f
 	}
 	if patch.editsPods() {
@@ -167,29 +166,33 @@ func (all restarts) fixFor(w target) fix.Fix {
 		return correct(fixbuilder.PostponeRestart)
 	}
 
-	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it"}
+	step := "restart it"
 	switch {
 	case w.isPod():
-		f.Text = "delete the Pod and create it again"
+		step = "delete the Pod and create it again"
 	case w.Kind != inventory.DaemonSet && slices.ContainsFunc(w.Items, (*admit.Item).IsDaemonPod):
 		// Only a write of a DaemonSet updates the class in its template.
-		f.Text = "restart the DaemonSets that it owns, and delete any other Pods one at a time"
+		step = "restart the DaemonSets that it owns, and delete any other Pods one at a time"
 	case w.Kind == inventory.DaemonSet && !w.RollsOut():
-		f.Text = "restart it, and then delete its Pods one at a time"
+		step = "restart it, and then delete its Pods one at a time"
 	case !w.RollsOut():
-		f.Text = "delete its Pods one at a time"
+		step = "delete its Pods one at a time"
 	}
 
 	cost, tried := all[w.Workload]
 	if !tried {
 		cost = "this may stop running Pods"
 	}
-	if cost != "" {
-		f.Text = "decide whether to " + f.Text
-		return withCost(f, cost)
-	}
+	return recreate(w, step, cost, w.RollsOut() && !w.unsaved)
+}
 
-	if w.RollsOut() && !w.unsaved {
+// recreate returns a fix that replaces Pods. If that costs nothing, and a restart is all it takes, the fix has the command.
+func recreate(w target, step, cost string, isRestart bool) fix.Fix {
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: step}
+	switch {
+	case cost != "":
+		f.Text, f.Risk = "decide whether to "+step, cost
+	case isRestart:
 		f.Command = f.Object.Kubectl("rollout restart")
 	}
 	return f
@@ -199,10 +202,9 @@ func (all restarts) fixFor(w target) fix.Fix {
 // has a command if the DaemonSet keeps its nodes, and its rollout is known to finish.
 func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 	w := targetOf(a.Cluster, it)
-	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Object: fixObject(w.Object), Text: "restart it before the nodes join"}
-	if w.Kind != inventory.DaemonSet || w.Template() == nil {
-		f.Text = "restart the DaemonSets that it owns before the nodes join"
-		return f
+	isRestart := w.Kind == inventory.DaemonSet && w.Template() != nil
+	if !isRestart {
+		return recreate(w, "restart the DaemonSets that it owns before the nodes join", "", isRestart)
 	}
 
 	var cost string
@@ -214,12 +216,8 @@ func (a *adviser) restartForExclusion(it *admit.Item) fix.Fix {
 		cost = mayStayPending
 	case w.RollsOut() && running > 1 && w.Status().Strategy.MaxUnavailable >= running:
 		cost = "its update strategy stops all its Pods at once"
-	default:
-		f.Command = f.Object.Kubectl("rollout restart")
-		return f
 	}
-	f.Text = "decide whether to " + f.Text
-	return withCost(f, cost)
+	return recreate(w, "restart it before the nodes join", cost, isRestart)
 }
 
 // replacePending returns the fix that replaces Pods without a node. It has a command if the restart stage has
@@ -229,7 +227,8 @@ func (a *adviser) replacePending(w target, pending []*admit.Item) fix.Fix {
 		return fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: "delete the Pod and create it again"}
 	}
 
-	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User, Text: describeReplacement(w.Workload, pending)}
+	f := fix.Fix{Kind: fix.Recreate, Actor: fix.User}
+	f.Text, f.Risk = describeReplacement(w.Workload, pending)
 	if !slices.ContainsFunc(pending, a.mayNotRunAgain) {
 		f.Command = deleteCommand(w, pending)
 	}
@@ -239,10 +238,10 @@ func (a *adviser) replacePending(w target, pending []*admit.Item) fix.Fix {
 // endBackoff returns the fix that makes a controller retry now. The annotation changes no template, and so needs no
 // trial. An operator's workload gets no command, because some operators replace one whose annotations have changed.
 func endBackoff(w target) fix.Fix {
-	f := fix.Fix{Kind: fix.Retry, Actor: fix.User, Object: fixObject(w.Object), Text: "if the admission server is up, wait for the controller to retry"}
+	f := fix.Fix{Kind: fix.Retry, Actor: fix.User, Object: fixObject(w.Object), Text: "wait for the controller to retry"}.If("if the admission server is up")
 	command := f.Object.Kubectl("annotate --overwrite", "retried-at=")
 	if w.Kind.Group == inventory.Deployment.Group && command != "" && !w.unsaved {
-		f.Text = "if the admission server is up, make the controller retry now"
+		f.Text = "make the controller retry now"
 		f.Command = command + `"$(date +%s)"`
 	}
 	return f

@@ -59,12 +59,13 @@ func describeOrigin(plugins admit.Plugins) string {
 // retireRule returns the fix that changes the rule by which another plugin adds constraints.
 func retireRule(plugins admit.Plugins) fix.Fix {
 	text := "change or remove the admission rule that adds it"
+	var wording fix.Wording
 	if plugins.Annotation != "" {
 		text = "change or remove the Namespace annotation " + plugins.Annotation
 	} else if !plugins.Confirmed {
-		text += ", unless that was done since; affinityctl why finds that out with a dry run"
+		wording = fix.Wording{Condition: "unless that was done since", Remark: "affinityctl why finds that out with a dry run"}
 	}
-	return fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: text}
+	return fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: text, Wording: wording}
 }
 
 // withPlugins adds to the advice on a violation what other admission plugins have to do with it.
@@ -75,7 +76,7 @@ func withPlugins(advice Advice, plugins admit.Plugins) Advice {
 		// the template does not have.
 		return newAdvice(fmt.Sprintf("%s; its template lacks %s: %s", advice.Problem, plugins.Added, describeOrigin(plugins)), retireRule(plugins))
 	case !plugins.Retired.IsEmpty():
-		advice.Problem += fmt.Sprintf("; another admission plugin added %s to the running Pods, but a dry run shows that it no longer does", plugins.Retired)
+		return newAdvice(fmt.Sprintf("%s; another admission plugin added %s to the running Pods, but a dry run shows that it no longer does", advice.Problem, plugins.Retired), advice.Fixes...)
 	}
 	return advice
 }

@@ -47,7 +47,7 @@ func reservedNodeFixes(c *inventory.Cluster, restarts restarts, f *diagnose.Fact
 		// A Pod without a controller must also be recreated by hand.
 		fixes = slices.Clone(fixes)
 		if w.isPod() {
-			fixes[0].Text += ", and create the Pod again"
+			fixes[0].Then = fixbuilder.RecreatePod
 		}
 		return fixes
 	}
@@ -83,7 +83,7 @@ func TaintFix(class *affinityclass.Class, nodes []*corev1.Node) review.Fix {
 
 	// WithDryRun builds the command for f.Object, so the first node goes there and the others are arguments.
 	f.Object = fix.Object{Kind: state.Node.Kind, Name: names[0]}
-	f = fixbuilder.WithDryRun(withCost(f, cost), "taint --overwrite", slices.Concat(names[1:], added)...)
+	f = fixbuilder.WithDryRun(f.WithRisk(cost), "taint --overwrite", slices.Concat(names[1:], added)...)
 	f.Object = fix.Object{} // the fix may be about several nodes
 	return f
 }

@@ -69,6 +69,9 @@ func (r *Explanations) explainOutside(it *admit.Item) Advice {
 	if it.IsScheduled() && r.cluster.UnreadNodes() != nil {
 		problem += ", so it may run outside that class until a restart moves it"
 	}
+	keep := func(because string, fixes []fix.Fix) Advice {
+		return newAdvice(problem+"; do not delete it yet, because "+because, fixes...)
+	}
 
 	// Advise a restart only if nothing stands in its way.
 	w := it.Workload
@@ -76,24 +79,23 @@ func (r *Explanations) explainOutside(it *admit.Item) Advice {
 	hasSeparateTemplate := t != nil && t != it
 	templateNeedsFix := hasSeparateTemplate && t.HasComplaint() && t.Reason != review.Gated // Gated only postpones the verdict
 	if templateNeedsFix {
-		return Advice{problem + "; do not delete it yet, because its template must be fixed first", r.explain(t).Fixes}
+		return keep("its template must be fixed first", r.explain(t).Fixes)
 	}
 	if rejected := r.find(it, diagnose.ReasonRejectedByAdmission); rejected != nil {
-		return Advice{problem + "; do not delete it yet, because a replacement would be rejected", rejected.Fixes}
+		return keep("a replacement would be rejected", rejected.Fixes)
 	}
 	pending := r.find(it, diagnose.ReasonVolumeOutsideClass, diagnose.ReasonPendingInClass, diagnose.ReasonNoNodeInClass, diagnose.ReasonMayStayPending)
 	if pending != nil {
-		return Advice{problem + "; do not delete it yet, because a replacement would stay Pending", pending.Fixes}
+		return keep("a replacement would stay Pending", pending.Fixes)
 	}
 	if preempts := r.find(it, diagnose.ReasonWouldPreempt); preempts != nil {
-		return Advice{problem + "; do not delete it yet, because a replacement would evict other Pods", preempts.Fixes}
+		return keep("a replacement would evict other Pods", preempts.Fixes)
 	}
 
 	// A Pending Pod that is not outdated already has the class, so the other replacements would be Pending too.
 	for _, other := range w.Items {
 		if other.IsUnschedulable() && !other.Outdated && sharesController(it, other) {
-			problem += fmt.Sprintf("; a restart would not help, because the new Pod %s is Pending", other.Object.Name)
-			return newAdvice(problem, previewFix(r.cluster, other))
+			return newAdvice(fmt.Sprintf("%s; a restart would not help, because the new Pod %s is Pending", problem, other.Object.Name), previewFix(r.cluster, other))
 		}
 	}
 	return newAdvice(problem, r.restarts.fixFor(targetOf(r.cluster, it)))
@@ -124,8 +126,7 @@ func forScenario(c *inventory.Cluster, namespace string, advice Advice) Advice {
 	advice.Fixes = slices.Clone(advice.Fixes)
 	for i := range advice.Fixes {
 		if f := &advice.Fixes[i]; f.Kind == fix.Recreate {
-			f.Text = first + " first, and only then " + f.Text
-			f.Command = ""
+			f.Before, f.Command = first, ""
 		}
 	}
 	return advice
@@ -138,15 +139,23 @@ func (w target) thenReplacePending(f fix.Fix) fix.Fix {
 		return f
 	}
 	if w.isPod() {
-		f.Text += ", and create the Pod again"
+		f.Then = fixbuilder.RecreatePod
 		return f
 	}
 
 	// The server caches an owner's class for five seconds, but reads that of a StatefulSet live.
-	namesClass := f.Kind == fix.ChooseClass || f.Kind == fix.NameClass
-	if namesClass && w.Kind != inventory.StatefulSet {
-		f.Text += "; then wait ten seconds"
+	if namesClass := f.Kind == fix.ChooseClass || f.Kind == fix.NameClass; namesClass && w.Kind != inventory.StatefulSet {
+		return w.withReplacement(f, "wait ten seconds, and ")
 	}
-	f.Text += ", and " + describeReplacement(w.Workload, unschedulablePods(w.Workload))
-	return f
+	return w.withReplacement(f, "")
+}
+
+// withReplacement returns a fix with the step that replaces the Pending Pods. wait precedes that step.
+func (w target) withReplacement(f fix.Fix, wait string) fix.Fix {
+	if f.Then != "" { // it recreates the whole workload
+		return f
+	}
+	step, risk := describeReplacement(w.Workload, unschedulablePods(w.Workload))
+	f.Then = wait + step
+	return f.WithRisk(risk)
 }

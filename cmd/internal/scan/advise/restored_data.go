@@ -43,14 +43,14 @@ func (all awaitingData) protect(it *admit.Item, advice Advice) Advice {
 	case !slices.ContainsFunc(advice.Fixes, mayReplacePod):
 		return advice
 	case pod.WaitsAfterRestore(): // the fixes of that verdict keep the Pod
-		return Advice{advice.Problem, pod.Review.Verdict.Fixes}
+		return advice.withFixes(pod.Review.Verdict.Fixes...)
 	}
 
 	step := "let the restore finish, and check again"
 	if !pod.IsScheduled() {
 		step = "follow docs/operations/backup.md to restore the workload again"
 	}
-	keepPod := correct(step + "; Pod " + pod.Object.Name + " waits for its restored data, and a replacement would start on an empty volume")
+	keepPod := correct(step).WithRisk("Pod " + pod.Object.Name + " waits for its restored data, and a replacement would start on an empty volume")
 
 	at := slices.IndexFunc(advice.Fixes, mayReplacePod)
 	advice.Fixes = slices.Insert(slices.DeleteFunc(slices.Clone(advice.Fixes), mayReplacePod), at, keepPod)

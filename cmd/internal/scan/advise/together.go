@@ -52,7 +52,7 @@ func (a *adviser) withdrawConflicts() {
 		default:
 			for _, f := range batch[0].fixes {
 				f.Command, f.Patch = "", ""
-				f.Text += "; its new Pods may take the room that other workloads need"
+				*f = f.WithRisk("its new Pods may take the room that other workloads need")
 			}
 		}
 	}

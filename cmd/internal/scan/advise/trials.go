@@ -80,11 +80,7 @@ func (a *adviser) knowsVolumes(w *admit.Workload) bool {
 func (a *adviser) claimsOf(w *admit.Workload) []string {
 	var claims []string
 	for _, it := range w.Items {
-		claims = append(claims, it.Claims...)
-		if !it.IsPod() {
-			retained, _ := a.Lookups.RetainedClaims(it.TemplateOf) // the diagnosis reports unread claims
-			claims = append(claims, retained...)
-		}
+		claims = append(claims, a.ClaimsOf(it)...)
 	}
 	slices.Sort(claims)
 	return slices.Compact(claims)

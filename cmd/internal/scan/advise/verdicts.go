@@ -1,7 +1,6 @@
 package advise
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -32,13 +31,33 @@ func (r *Explanations) OnAuditEntry(it *admit.Item, v *review.Verdict) Advice {
 	advice := r.OnItem(it)
 	isDeniedPod := it.IsPod() && !it.Gated && admit.ViolatesClass(v.Kind, v.Reason)
 	if r.cluster.Adoption && isDeniedPod {
-		advice.Fixes = fix.Order(append(without(advice.Fixes, fix.Exempt), exemptionFix(r.cluster, it)))
+		return advice.withFixes(fix.Order(append(without(advice.Fixes, fix.Exempt), exemptionFix(r.cluster, it)))...)
 	}
 	return advice
 }
 
-func without(fixes []fix.Fix, kind fix.Kind) []fix.Fix {
-	return slices.DeleteFunc(slices.Clone(fixes), func(f fix.Fix) bool { return f.Kind == kind })
+// explain returns the advice on the verdict of a Pod or template. If another finding must be resolved first, the advice has
+// the fixes of that finding.
+func (r *Explanations) explain(it *admit.Item) Advice {
+	switch {
+	case isAdmittedElsewhere(it):
+		return r.explainOutside(it)
+	case !it.HasComplaint() || !it.Governed:
+		return newAdvice(it.Message)
+	}
+	violation := withPlugins(r.verdicts[it], targetOf(r.cluster, it).Plugins())
+
+	// Admission reads no volumes. If one is outside the class, the verdict's fix would only turn denied Pods into Pending ones.
+	if stranded := r.find(it, diagnose.ReasonVolumeOutsideClass); stranded != nil && it.Reason.LeavesClass() {
+		return Advice{Problem: violation.Problem + ", and " + stranded.Problem, Fixes: stranded.Fixes, Cause: stranded.Cause, Quotes: violation.Key()}
+	}
+
+	// A denial takes no running Pod off reserved nodes. But if only a restart would, the new Pods must be admitted first.
+	foreign := r.find(it, diagnose.ReasonForeignPod)
+	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
+		return violation.withFixes(foreign.Fixes...)
+	}
+	return violation
 }
 
 // adviseOnVerdicts tries the fixes of each Pod and template that violates the policy.
@@ -60,83 +79,69 @@ func (a *adviser) adviseOnVerdicts() map[*admit.Item]Advice {
 
 		advice := OfVerdict(it.Review.Verdict)
 		if len(advice.Fixes) > 0 {
-			advice.Fixes = a.offer(it, a.proposeForVerdict(it))
+			advice = advice.withFixes(a.offer(it, a.proposeForVerdict(it))...)
 		}
 		all[it] = advice
 	}
 	return all
 }
 
-// proposeForVerdict returns the fixes of a verdict, corrected by what only a scan knows.
-func (a *adviser) proposeForVerdict(it *admit.Item) []fix.Fix {
-	proposed := slices.Clone(it.Review.Verdict.Fixes)
-	isCreatedPod := it.Request.Stored && !it.Gated
-	mayLackGrant := hasKind(proposed, fix.GrantClass) || hasKind(proposed, fix.AllowClass) // no class is then listed
-	for i, f := range proposed {
-		if isCreatedPod && f.Patch != "" && f.Object == fixObject(it.Object) {
-			proposed[i].Text += ", and create the Pod again" // its constraints are immutable
+// proposeForVerdict returns the fixes of a verdict, completed with what only a scan knows.
+func (a *adviser) proposeForVerdict(it *admit.Item) (proposed []fix.Fix) {
+	fixes := it.Review.Verdict.Fixes
+	isCreatedPod := it.Request.Stored && !it.Gated                                   // its constraints are immutable
+	mayLackGrant := hasKind(fixes, fix.GrantClass) || hasKind(fixes, fix.AllowClass) // no class is then listed
+
+	for _, f := range fixes {
+		switch {
+		case f.Kind == fix.Exempt && it.Verdict == review.Denied:
+			f = withDaemonExemption(it, f)
+		case f.Kind == fix.ChooseClass && !mayLackGrant:
+			f = a.narrowChoice(it, f)
+		case isCreatedPod && f.Patch != "" && f.Object == fixObject(it.Object):
+			f.Then = fixbuilder.RecreatePod
 		}
-		if f.Kind == fix.Exempt && it.Verdict == review.Denied {
-			proposed[i] = withDaemonExemption(it, f)
-		}
-		if f.Kind == fix.ChooseClass && !mayLackGrant {
-			proposed[i] = a.narrowChoice(it, f)
-		}
+		proposed = append(proposed, f)
 	}
 	return proposed
 }
 
-// narrowChoice lists only the classes in which a trial places all Pods of a workload. A verdict knows neither where
-// they run, nor where their volumes are.
+// narrowChoice returns a choice of a class that lists only those in which a trial places all Pods of a workload. A verdict
+// knows neither where they run, nor where their volumes are.
 func (a *adviser) narrowChoice(it *admit.Item, choice fix.Fix) fix.Fix {
-	w := targetOf(a.Cluster, it)
-	source := cmp.Or(w.Template(), it)
-
-	if !source.HasFullSpec() || a.Cluster.UnreadNodes() != nil || !a.MayTryClasses() {
-		return w.editable().WithClasses(choice, nil)
+	editable := targetOf(a.Cluster, it).editable()
+	if !it.TemplateOrSelf().HasFullSpec() || a.Cluster.UnreadNodes() != nil || !a.MayTryClasses() {
+		return editable.WithClasses(choice, nil)
 	}
 
-	search := a.newSearch(&diagnose.Fact{Item: it, Limit: a.LimitOf(it)}, source)
-	if classes := search.FittingClasses(); len(classes) > 0 {
-		return w.editable().WithClasses(choice, classes)
+	s := a.searchFor(it)
+	if classes := s.fittingClasses(); len(classes) > 0 {
+		return editable.WithClasses(choice, classes)
 	}
 
-	// Its own constraints may rule out every class.
-	if affinity := search.Own.Spec.Affinity; affinity != nil {
-		affinity.NodeAffinity = nil
-	}
-	maps.DeleteFunc(search.Own.Spec.NodeSelector, func(key, _ string) bool { return !fixbuilder.IsPlatformLabel(key) })
-	classes := search.FittingClasses()
-	choice = w.editable().WithClasses(choice, classes)
+	classes := s.withoutNodeConstraints().fittingClasses()
+	narrowed := editable.WithClasses(choice, classes)
 	if len(classes) > 0 {
-		choice.Text += ", and remove the node constraints that exclude that class"
+		narrowed.Also = fixbuilder.RemoveExcludingConstraints
 	}
-	return choice
+	return narrowed
 }
 
-// explain returns the advice on the verdict of a Pod or template, or that of a finding which must be resolved first.
-func (r *Explanations) explain(it *admit.Item) Advice {
-	switch {
-	case isAdmittedElsewhere(it):
-		return r.explainOutside(it)
-	case !it.HasComplaint() || !it.Governed:
-		return newAdvice(it.Message)
+// withoutNodeConstraints returns the search for a Pod that selects only its platform.
+func (s *search) withoutNodeConstraints() *search {
+	relaxed := *s
+	relaxed.own = s.own.DeepCopy()
+	if affinity := relaxed.own.Spec.Affinity; affinity != nil {
+		affinity.NodeAffinity = nil
 	}
+	maps.DeleteFunc(relaxed.own.Spec.NodeSelector, func(key, _ string) bool { return !fixbuilder.IsPlatformLabel(key) })
+	return &relaxed
+}
 
-	advice := withPlugins(r.verdicts[it], targetOf(r.cluster, it).Plugins())
+func hasKind(fixes []fix.Fix, kind fix.Kind) bool {
+	return slices.ContainsFunc(fixes, func(f fix.Fix) bool { return f.Kind == kind })
+}
 
-	// If a volume of the workload is outside its class, the verdict's fix would only turn denied Pods into Pending
-	// ones, because admission reads no volumes. Offer the fixes for the volume instead.
-	stranded := r.find(it, diagnose.ReasonVolumeOutsideClass)
-	if stranded != nil && it.Reason.LeavesClass() {
-		return Advice{advice.Problem + ", and " + stranded.Problem, stranded.Fixes}
-	}
-
-	// If Pods of the workload run on reserved nodes, a denial does not take them off, so offer the fixes of that finding.
-	// The exception is a finding whose best fix is just a restart, because the new Pods would be denied.
-	foreign := r.find(it, diagnose.ReasonForeignPod)
-	if foreign != nil && admit.ViolatesClass(it.Review.Verdict.Kind, it.Reason) && foreign.Fixes[0].Kind != fix.Recreate {
-		return Advice{advice.Problem, foreign.Fixes}
-	}
-	return advice
+func without(fixes []fix.Fix, kind fix.Kind) []fix.Fix {
+	return slices.DeleteFunc(slices.Clone(fixes), func(f fix.Fix) bool { return f.Kind == kind })
 }

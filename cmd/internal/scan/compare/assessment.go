@@ -9,7 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -55,6 +54,7 @@ type Assessment struct {
 // Details holds the parts of an Assessment that only a comparison needs.
 type Details struct {
 	daemonNodes  *admit.DaemonNodes // nil unless the object stands for Pods of a DaemonSet
+	lostNode     *lostNode          // nil unless that DaemonSet gives up a node
 	reservations *advise.Advice     // nil unless daemonNodes has reservations that await their nodes
 
 	workload *inventory.Object
@@ -101,7 +101,6 @@ type obstacle struct {
 	cause      *restart.Cause
 	isShortage bool // the Pod would fit on empty nodes
 	volumes    volumeAccess
-	lastResort fix.Fix // for a report that has no other fix
 }
 
 // doubtedPod identifies a simulation whose result is unknown. If it is the same before and after a change, the
@@ -128,18 +127,34 @@ func (a *Assessment) details() Details {
 	return *a.Details
 }
 
-// setUnknown adds a doubt that only a comparison of both sides shows. It copies the Details, which several Assessments
-// share.
-func (a *Assessment) setUnknown(advice advise.Advice, doubted doubtedPod) {
-	details := a.details()
-	details.unknown = &advice
-	details.doubted = doubted
-	a.Details = &details
-	a.Unknown = advice.Problem
+// doubt is an unknown result that only a comparison of both sides shows.
+type doubt struct {
+	advise.Advice
+	about doubtedPod
+}
+
+// withDoubt returns the Assessment with a doubt, which may be nil. It copies the Details, which several Assessments share.
+func (a Assessment) withDoubt(d *doubt) Assessment {
+	if d != nil {
+		details := a.details()
+		details.unknown, details.doubted = &d.Advice, d.about
+		a.Details, a.Unknown = &details, d.Problem
+	}
+	return a
+}
+
+// withLostNode returns the Assessment with a node that its DaemonSet gives up, which may be nil.
+func (a Assessment) withLostNode(lost *lostNode) Assessment {
+	if lost != nil {
+		details := a.details()
+		details.lostNode = lost
+		a.Details, a.Mismatch = &details, lost.String()
+	}
+	return a
 }
 
 // setObstacle replaces the obstacle and the warning of a new Pod with an obstacle that only a comparison of both sides
-// shows. It copies the Details, as setUnknown does.
+// shows. It copies the Details, as withDoubt does.
 func (a *Assessment) setObstacle(pending obstacle) {
 	details := a.details()
 	details.pending = &pending

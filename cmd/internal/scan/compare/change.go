@@ -9,6 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -41,6 +42,8 @@ type Change struct {
 	// LeavesPlatform is true if the result is unknown because the Pods can get nodes of another architecture or
 	// operating system. It is meant for affinityctl.
 	LeavesPlatform bool `json:"-"`
+	// GainsPlatform is true if the Effect asks for a check that the images run on such nodes.
+	GainsPlatform bool `json:"-"`
 
 	inDoubt bool // the result is unknown, whatever the two scans have found
 }
@@ -213,7 +216,7 @@ func (c *Change) explain(editEffect string) {
 	case startsWaitingForAutoscaler:
 		if edit := c.describeUncheckedEdit(); edit != "" {
 			after.roomWarning = new(*after.roomWarning) // other Changes share the original
-			after.roomWarning.Problem = edit + "; " + after.roomWarning.Problem
+			after.roomWarning.Advice = advise.Advice{Problem: fix.Clauses(edit, after.roomWarning.Problem), Fixes: after.roomWarning.Fixes}
 		}
 		c.Effect = after.roomWarning.Problem
 	case changedFields != "":
@@ -226,7 +229,7 @@ func (c *Change) explain(editEffect string) {
 
 	if c.addsReservation() {
 		if c.isWorstCaused(diagnose.ResultAttention) {
-			c.Advice = *after.reservations // it keeps its command, because a restart before the change does no harm
+			c.Advice = *after.reservations
 			return
 		}
 		c.Effect = after.reservations.Problem
@@ -255,8 +258,6 @@ func (c *Change) explain(editEffect string) {
 		advice = cmp.Or(after.preempts, after.unknown, &advise.Advice{Problem: cmp.Or(after.verdict, &advise.Advice{}).Problem})
 	}
 
-	c.Advice = advise.Advice{Problem: advice.Problem, Fixes: slices.Clone(advice.Fixes)}
-	for i := range c.Fixes {
-		c.Advice.Fixes[i].Command = "" // it would be safe only in a cluster that already has the change
-	}
+	c.Advice = *advice
+	c.Fixes = advise.WithoutCommands(advice.Fixes) // a command would be safe only in a cluster that already has the change
 }

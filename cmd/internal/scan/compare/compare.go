@@ -63,10 +63,15 @@ func (r *Differences) compareSubject(in *Sides, s *inventory.Subject) {
 		was = []Assessment{absentAssessment}
 	}
 
-	markLostNode(s, was, is)
-	markChangedDelivery(was, is)
-	markDriverRisk(in, s, was, is)
-	changes := changesByCreator(in, was, is)
+	// Add what only the two sides together show. It does not depend on the account.
+	lost := findLostNode(s, was[0], is[0])
+	doubt := cmp.Or(findDriverRisk(in, s, was[0], is[0]), findChangedDelivery(was[0], is[0]))
+	var after []Assessment
+	for _, assessment := range is {
+		after = append(after, assessment.withLostNode(lost).withDoubt(doubt))
+	}
+
+	changes := changesByCreator(in, was, after)
 	r.add(changes, s.Object, s.Path(), "running Pods stay where they are")
 
 	unread := in.After.unread[s]

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -58,7 +59,15 @@ func (r *Differences) findHarms() map[inventory.Object]*harm {
 // addFixes completes and orders the fixes of each workload that the change harms.
 func (r *Differences) addFixes(in *Sides) {
 	for _, c := range r.Changes {
-		c.wordForChange(in.Before.Access)
+		if c.After.Reason != review.ClassNotFound || len(c.Fixes) == 0 || c.Fixes[0].Kind != fix.CreateClass {
+			continue
+		}
+		switch class := cmp.Or(c.After.Class, c.Before.Class); {
+		case in.Before.Access.hasClass(class) && !in.After.Access.hasClass(class):
+			c.Fixes[0] = advise.LeaveDeletedClass(class)
+		case c.After.Class != "":
+			c.Fixes[0] = advise.CreateInChange(class)
+		}
 	}
 
 	for workload, h := range r.findHarms() {
@@ -80,9 +89,9 @@ func (r *Differences) addFixes(in *Sides) {
 		if len(lost) > 0 {
 			d.prepareForLoss(lost)
 		}
+		d.keepDaemonNodes()
 
 		for _, c := range h.changes {
-			c.addLastResort()
 			c.Correction = *found
 			if !found.IsEmpty() {
 				c.Fixes = found.Order(c.Fixes)
@@ -93,23 +102,6 @@ func (r *Differences) addFixes(in *Sides) {
 				c.After.Pending = advise.Sentence(advise.Advice{Problem: c.Problem, Fixes: fix.Order(c.Fixes)})
 			}
 		}
-	}
-
-	for _, c := range r.Changes {
-		c.addLastResort()
-	}
-}
-
-// wordForChange rewords the first fix of a scan for a change that is not applied yet.
-func (c *Change) wordForChange(before *Access) {
-	if len(c.Fixes) == 0 {
-		return
-	}
-	switch first := &c.Fixes[0]; {
-	case first.Kind == fix.MoveData: // it must be safe to follow unread
-		first.Text = "first copy its data to a new volume inside the class, and keep the old volume until you have checked the copy"
-	case first.Kind == fix.CreateClass && c.After.Reason == review.ClassNotFound && !before.hasClass(c.After.Class):
-		first.Text = "create class " + c.After.Class + " in the same change; if it reserves nodes, pass their taint too"
 	}
 }
 
@@ -122,22 +114,4 @@ func ifNodesAreMeant(fixes []fix.Fix) []fix.Fix {
 		}
 	}
 	return fixes
-}
-
-// addLastResort adds a general fix if no trial has found a specific one. A fix that only inspects does not count.
-func (c *Change) addLastResort() {
-	isSpecific := func(f fix.Fix) bool { return f.Kind != fix.Inspect || c.Cause == nil }
-	if c.LeavesPlatform || slices.ContainsFunc(c.Fixes, isSpecific) {
-		return
-	}
-
-	after := c.After.details()
-	switch {
-	case c.Causes(diagnose.ResultPending):
-		c.Fixes = slices.Insert(c.Fixes, 0, after.pending.lastResort)
-	case c.Causes(diagnose.ResultMismatched) && after.daemonNodes != nil, c.Causes(diagnose.ResultEvicted) && after.daemonNodes != nil:
-		c.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.User, Text: "if it must stay there, first adapt its class, node constraints or tolerations to that node"}}
-	case c.isWorstCaused(diagnose.ResultCapacity):
-		c.Fixes = []fix.Fix{advise.MakeRoom(after.roomWarning.kind)}
-	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
-	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // footprint has the classes and nodes that a workload or release uses on one side of a change.
@@ -22,7 +21,7 @@ type footprint struct {
 	source     classSource
 	isInjected bool                    // the webhook adds the constraints of its class to a new Pod
 	mayUseNext func(*corev1.Node) bool // the nodes of its next rollout; set only for a workload after the change
-	restartFix func() fix.Fix          // likewise; it runs a simulation
+	adviser    *advise.ForChange       // likewise
 
 	named     string           // its class, unless that is a default
 	namedBy   inventory.Object // its release, or else the workload
@@ -33,7 +32,7 @@ type footprint struct {
 	tolerations []corev1.Toleration
 }
 
-func footprintOf(scan Scan, w *admit.Workload) *footprint {
+func footprintOf(scan Scan, w *admit.Workload, adviser *advise.ForChange) *footprint {
 	first := w.Representative()
 	f := &footprint{limit: scan.LimitOf(first), runsOn: sets.New[string](), namedBy: w.Object, isWritten: scan.Cluster.IsUnsaved(w.Object)}
 	if facts := first.Current().Facts(); first.Governed {
@@ -52,7 +51,7 @@ func footprintOf(scan Scan, w *admit.Workload) *footprint {
 	}
 	if scan.Cluster.IsAfterChange() {
 		f.mayUseNext = nodeFilterOf(scan, w, f)
-		f.restartFix = func() fix.Fix { return advise.RestartFix(scan.Diagnosis, scan.Trials, first) }
+		f.adviser = adviser
 	}
 	if w.Release != nil && !f.isWritten {
 		f.namedBy = inventory.ReleaseObject(w.Release)

@@ -90,9 +90,22 @@ func (d *corrector) keepClass(old *affinityclass.Class) {
 	if MisspellsSelector(old, edited, d.after.nodes) {
 		d.AddFor(correction.KeepSelector, name, old.String())
 	}
-	if hasOwnClass := !d.was.limit.ByNamespace; hasOwnClass { // a class that is only allowed gives a Pod no tolerations
-		for _, taint := range lostTolerations(old, edited) {
-			d.AddFor(correction.KeepToleration, name, taint)
+	if d.was.limit.ByNamespace { // a class that is only allowed gives a Pod neither tolerations nor a spread
+		return
+	}
+	for _, taint := range lostTolerations(old, edited) {
+		d.AddFor(correction.KeepToleration, name, taint)
+	}
+	d.relaxNewSpread(old, edited)
+}
+
+// relaxNewSpread corrects the class if a spread that the change adds or tightens keeps the workload's Pods from a node. One
+// edit of the class then takes the place of a restart of each workload.
+func (d *corrector) relaxNewSpread(old, edited *affinityclass.Class) {
+	isCause := slices.ContainsFunc(d.changes, func(c *Change) bool { return len(c.Fixes) > 0 && c.Fixes[0].Kind == fix.RelaxSpread })
+	for _, spread := range edited.Scheduling().TopologySpread {
+		if isCause && spread.WhenUnsatisfiable == corev1.DoNotSchedule && !slices.Contains(old.Scheduling().TopologySpread, spread) {
+			d.AddFor(correction.RelaxSpread, edited.Name(), spread.TopologyKey)
 		}
 	}
 }

@@ -1,15 +1,12 @@
 package compare
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/cozystack/affinityclass/affinityclass/taints"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
@@ -64,11 +61,12 @@ func (d *corrector) prepareForLoss(lost []*corev1.Node) {
 
 	switch {
 	case d.Has(correction.KeepLabel):
-		d.offerFirst(fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "first have it or its class select another label, then restart it, and remove the old label last"})
-	case d.results.HasAny(diagnose.ResultPending, diagnose.ResultPreempts), d.isDaemonSet():
+		d.offerFirst(d.is.adviser.OnNodeLoss(advise.LosesLabel))
+	case d.isDaemonSet(): // see keepDaemonNodes
+	case d.results.HasAny(diagnose.ResultPending, diagnose.ResultPreempts):
 		d.offerToleration(lost)
 	case d.results.HasAny(diagnose.ResultEvicted, diagnose.ResultMismatched):
-		d.offerFirst(d.moveRunningPods(lost))
+		d.offerFirst(d.is.adviser.OnNodeLoss(d.lossOfRunningPods(lost)))
 	}
 }
 
@@ -76,80 +74,60 @@ func (d *corrector) isDaemonSet() bool {
 	return slices.ContainsFunc(d.changes, func(c *Change) bool { return c.After.details().daemonNodes != nil })
 }
 
-// moveRunningPods returns the fix for a workload whose new Pods find a node, but whose running Pods would lose theirs.
-func (d *corrector) moveRunningPods(lost []*corev1.Node) fix.Fix {
-	mustLeave := func(old *corev1.Node) bool {
-		edited := d.after.nodesByName[old.Name]
-		return d.was.runsOn.Has(old.Name) && (edited == nil || !d.is.selects(edited))
-	}
-	if d.results.Has(diagnose.ResultEvicted) || slices.ContainsFunc(lost, mustLeave) {
-		if d.workload.Kind == "Pod" { // kubectl drain refuses a Pod without a controller
-			return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "first create the Pod on another node, because nothing replaces it"}
+// keepDaemonNodes gives a DaemonSet that loses a node, and has no other fix, the fixes that keep it there.
+func (d *corrector) keepDaemonNodes() {
+	for _, c := range d.changes {
+		if lost := c.After.details().lostNode; lost != nil && len(c.Fixes) == 0 {
+			c.Fixes = d.is.adviser.OnDeparture(lost.name, lost.Departure)
 		}
-		return fix.Fix{Kind: fix.Correct, Actor: fix.Admin, Text: "first drain each node that it loses, and uncordon those that remain after the change"}
 	}
-
-	// Its new Pods can stay on the nodes. Only the running ones select a label that goes away.
-	restart := d.is.restartFix()
-	restart.Command = ""
-	order := "remove the old label last: first "
-	needsRestOfChange := func(old *corev1.Node) bool {
-		return d.was.runsOn.Has(old.Name) && !d.was.selects(d.after.nodesByName[old.Name])
-	}
-	if slices.ContainsFunc(lost, needsRestOfChange) {
-		order += "apply the rest of the change, and then "
-	}
-	restart.Text = order + restart.Text
-	return restart
 }
 
-// offerToleration adds the fix for new taints that keep the workload off nodes which it can use today. It gives the workload
-// no other node.
+// lossOfRunningPods says what happens to a workload whose new Pods find a node, but whose running Pods would lose theirs.
+func (d *corrector) lossOfRunningPods(lost []*corev1.Node) advise.NodeLoss {
+	runsOnNodeThat := func(isLost func(edited *corev1.Node) bool) bool {
+		return slices.ContainsFunc(lost, func(old *corev1.Node) bool {
+			return d.was.runsOn.Has(old.Name) && isLost(d.after.nodesByName[old.Name])
+		})
+	}
+	switch {
+	case d.results.Has(diagnose.ResultEvicted), runsOnNodeThat(func(edited *corev1.Node) bool { return edited == nil || !d.is.selects(edited) }):
+		return advise.LosesNodes
+	case runsOnNodeThat(func(edited *corev1.Node) bool { return !d.was.selects(edited) }):
+		return advise.SelectsOldLabelUntilChange
+	}
+	return advise.SelectsOldLabel
+}
+
+// offerToleration adds the fix for new taints that keep the workload off nodes which it can use today, if that gives the
+// workload no other node. The scan has none if the remaining nodes fail for another cause, such as a lack of room.
 func (d *corrector) offerToleration(lost []*corev1.Node) {
-	added := sets.New[string]()
-	barriers := d.after.barriers(d.after.rulesOf(d.workload.Namespace))
+	var added []corev1.Taint
 	for _, old := range lost {
 		for _, t := range d.addedTaints(old) {
 			wouldAlsoGain := func(node *corev1.Node) bool {
 				return d.is.selects(node) && d.is.limit.Has(node) && constraints.HasTaint(node, t.ToString())
 			}
-			isReservedForOthers := barriers[old.Name].reservedBy != ""
-			if taints.MustNotTolerate(t) || isReservedForOthers || slices.ContainsFunc(d.before.nodes, wouldAlsoGain) {
+			if slices.ContainsFunc(d.before.nodes, wouldAlsoGain) {
 				return
 			}
-			added.Insert(t.ToString())
+			if !slices.ContainsFunc(added, func(other corev1.Taint) bool { return other.ToString() == t.ToString() }) {
+				added = append(added, t)
+			}
 		}
 	}
 	if len(added) == 0 {
 		return
 	}
 
-	list := strings.Join(sets.List(added), " and ")
-	f := fix.Fix{Kind: fix.AddToleration, Actor: fix.User, Text: "first give it a toleration for " + list}
-	switch {
-	case d.isDaemonSet():
-		f.Text = "if it must stay there, " + f.Text
-	case d.is.isInjected && d.losesWholeClass(lost):
-		f = fix.Fix{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: fmt.Sprintf("add a toleration for %s to class %q in the same change", list, d.is.class)}
-	}
-
 	for _, c := range d.changes {
 		// A trial has shown that these fixes work. The last two serve a change that also has a class tolerate the taints.
 		tried := []fix.Kind{fix.AddToleration, fix.TolerateInClass, fix.ChooseClass, fix.Recreate}
 		if isTried := len(c.Fixes) > 0 && slices.Contains(tried, c.Fixes[0].Kind) && !c.Fixes[0].LeavesClass; !isTried {
-			c.Fixes = slices.Insert(c.Fixes, 0, f)
+			c.Fixes = slices.Concat(d.is.adviser.OnNewTaints(added), c.Fixes)
 		}
-		if first := &c.Fixes[0]; first.Kind == fix.AddToleration && !d.isDaemonSet() && d.is.named == "" {
-			first.Text += "; to reserve the nodes instead, pass the taint together with their class, and with the annotation that names it"
+		if len(c.Fixes) > 0 && c.Fixes[0].Kind == fix.AddToleration && d.is.named == "" {
+			c.Fixes[0].Remark = advise.ReserveInstead
 		}
 	}
-}
-
-// losesWholeClass reports whether the lost nodes include every node of the workload's class.
-func (d *corrector) losesWholeClass(lost []*corev1.Node) bool {
-	remaining := sets.New(d.after.nodesOf(d.is.class)...)
-	for _, node := range lost {
-		remaining.Delete(node.Name)
-	}
-	return d.is.class != "" && len(remaining) == 0
 }

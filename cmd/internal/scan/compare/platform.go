@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
@@ -55,10 +56,10 @@ func (r *Differences) comparePlatforms(in *Sides) {
 		case platform == "":
 		case losesClass:
 			c.setDoubt(fmt.Sprintf("without class %q, its Pods can be scheduled on nodes with %s, where its images may not run", was.class, platform))
-			c.Fixes = []fix.Fix{selectPlatform(c.Workload)}
+			c.Fixes = []fix.Fix{advise.SelectPlatform(c.Workload)}
 			c.LeavesPlatform = true
 		default:
-			c.Effect = cmp.Or(c.Effect, "check that the images run on nodes with "+platform)
+			c.Effect, c.GainsPlatform = cmp.Or(c.Effect, "check that the images run on nodes with "+platform), c.Effect == ""
 		}
 	}
 }
@@ -72,17 +73,8 @@ func (c *Change) notePlatformOfReplacement(in *Sides, was, is *footprint) {
 
 	present := in.Before.Access.selectNodes(func(node *corev1.Node) bool { return was.runsOn.Has(node.Name) })
 	if platform := taints.GainedPlatform(nil, present, in.After.Access.selectNodes(is.mayUseNext)); platform != "" {
-		c.Effect += "; check that the images run on nodes with " + platform
+		c.Effect, c.GainsPlatform = fix.Clauses(c.Effect, "check that the images run on nodes with "+platform), true
 	}
-}
-
-// selectPlatform returns the fix for a workload that leaves its platform. Several commands print it, so it names no flag.
-func selectPlatform(workload inventory.Object) fix.Fix {
-	text := "first have the workload select its platform"
-	if workload.Kind == "DaemonSet" { // a copy of the nodeSelector in its template could still count as injected
-		text += " with node affinity"
-	}
-	return fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: text + ", unless its images run there"}
 }
 
 // nodeFilterOf returns a function that reports whether a workload's Pods can get a node after its next rollout.

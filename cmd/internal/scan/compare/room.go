@@ -28,13 +28,13 @@ type roomWarning struct {
 }
 
 // roomWarningOf returns the warning about the new Pod of a Pod or template, or nil.
-func roomWarningOf(scan Scan, it *admit.Item) *roomWarning {
+func roomWarningOf(scan Scan, adviser *advise.ForChange, it *admit.Item) *roomWarning {
 	fact := scan.CapacityWarning(it)
 	if fact.Kind == diagnose.None {
 		return nil
 	}
 
-	warning := &roomWarning{Advice: advise.OfCapacity(&fact), kind: fact.Kind, displaced: fact.Restart.Displaced}
+	warning := &roomWarning{Advice: adviser.OnRoomWarning(&fact), kind: fact.Kind, displaced: fact.Restart.Displaced}
 	if fact.Growth.NewKind {
 		warning.newKind = fact.Restart.Failure.Cause
 	}

@@ -80,12 +80,13 @@ func (s *Side) HasPods(workload inventory.Object) bool { return s.hasPods[invent
 // side is scanned once for each account. Call AddScan in the order of Sides.Accounts, which Run matches by position.
 func (s *Side) AddScan(scan Scan) {
 	for _, w := range scan.Workloads {
-		s.addWorkload(scan, w)
+		adviser := advise.NewForChange(scan.Diagnosis, scan.Trials, w)
+		s.addWorkload(scan, w, adviser)
 
 		// Keep the footprint of the first scan, because only that scan has all Pods. The server needs no footprints,
 		// because its warnings have no fixes.
 		if s.footprints[w.Object] == nil && len(w.Items) > 0 && !scan.Cluster.InServer {
-			s.footprints[w.Object] = footprintOf(scan, w)
+			s.footprints[w.Object] = footprintOf(scan, w, adviser)
 		}
 		if w.HasPods() {
 			s.hasPods[inventory.KeyOf(w.Object)] = true
@@ -98,28 +99,27 @@ func (s *Side) AddScan(scan Scan) {
 }
 
 // addWorkload adds the result of each Pod and template of a workload.
-func (s *Side) addWorkload(scan Scan, w *admit.Workload) {
+func (s *Side) addWorkload(scan Scan, w *admit.Workload, adviser *advise.ForChange) {
 	common := Details{workload: new(w.Object), reach: scan.ReachOf(w), rolloutStall: stallOf(scan, w), failure: failureOf(scan, w)}
 	common.getsNewPods = getsNewPods(scan, w)
 	common.rivalsMayStay = slices.ContainsFunc(w.Items, func(it *admit.Item) bool {
 		failure := scan.Restarts.Of(it).Failure
 		return failure != nil && failure.RivalsMayStay
 	})
-	obstacles := advise.NewObstacles(scan.Diagnosis, scan.Trials)
 
 	// Items lists the templates before the Pods, so iterate backwards to visit the Pods first. A template without an
 	// obstacle of its own then takes that of its first Pod that has one, which ofPods holds.
 	ofPods := Details{}
 	shared := &Details{}
-	reservations := adviseOnReservations(scan, w)
+	reservations := adviseOnReservations(w, adviser)
 	for _, it := range slices.Backward(w.Items) {
 		details := common
 		details.reservations = reservations[it.DaemonNodes]
 		details.idle = it.IsIdle()
 		details.goesWithNodes = goesWithItsNodes(scan, it)
 		if !details.goesWithNodes {
-			details.pending = obstacleOf(scan, obstacles, it)
-			details.roomWarning = roomWarningOf(scan, it)
+			details.pending = obstacleOf(scan, adviser, it)
+			details.roomWarning = roomWarningOf(scan, adviser, it)
 		}
 		if it.IsPod() {
 			ofPods.pending = cmp.Or(details.pending, ofPods.pending)
@@ -159,13 +159,13 @@ func getsNewPods(scan Scan, w *admit.Workload) bool {
 }
 
 // obstacleOf returns why the new Pod of a Pod or template would stay Pending, or nil.
-func obstacleOf(scan Scan, obstacles *advise.Obstacles, it *admit.Item) *obstacle {
+func obstacleOf(scan Scan, adviser *advise.ForChange, it *admit.Item) *obstacle {
 	fact := scan.Obstacle(it)
-	advice := obstacles.Describe(fact)
+	advice := adviser.OnObstacle(&fact)
 	if advice == nil {
 		return nil
 	}
-	return &obstacle{Advice: *advice, cause: fact.Cause, isShortage: fact.IsShortage(), volumes: volumeAccessOf(scan, &fact), lastResort: advise.LastResort(&fact)}
+	return &obstacle{Advice: *advice, cause: fact.Cause, isShortage: fact.IsShortage(), volumes: volumeAccessOf(scan, &fact)}
 }
 
 // stallOf returns why the rollout of a workload stalls on the changed nodes, or "". For the scan before the change,
@@ -255,12 +255,12 @@ func addRestart(scan Scan, it *admit.Item, assessment *Assessment, details *Deta
 
 	result := scan.RestartOf(it)
 	if result.Victims != nil && scan.KindOfPreemption(it) == diagnose.Preempts {
-		details.preempts = new(advise.OfPreemption(it, result))
+		details.preempts = new(advise.OfPreemption(it, scan.LimitOf(it), result))
 		assessment.Preempts = details.preempts.Problem
 	}
 
 	if staysPending := details.pending != nil; !staysPending && result.Doubt != "" {
-		details.unknown = new(advise.OfDoubt(result.Doubt))
+		details.unknown = new(advise.OfUnknownRestart(result))
 		details.doubted = doubtedPodOf(scan, it, assessment.Class, details.fields)
 		assessment.Unknown = details.unknown.Problem
 	}

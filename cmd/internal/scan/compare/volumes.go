@@ -47,12 +47,12 @@ func volumeAccessOf(scan Scan, obstacle *diagnose.Fact) volumeAccess {
 	return volumesReachable
 }
 
-// markDriverRisk sets the Unknown of each Assessment after the change, if a workload without a running Pod becomes more
-// likely to get a node that lacks one of its CSI drivers.
-func markDriverRisk(in *Sides, s *inventory.Subject, before, after []Assessment) {
+// findDriverRisk returns a doubt if a workload without a running Pod becomes more likely to get a node that lacks one of
+// its CSI drivers. Otherwise it returns nil.
+func findDriverRisk(in *Sides, s *inventory.Subject, before, after Assessment) *doubt {
 	was, is := in.Before.drivers[s.AsStored()], in.After.drivers[s]
 	if is.Gaps == nil {
-		return
+		return nil
 	}
 
 	// An old gap counts too if the change starts the workload, or moves it off nodes that work. To delete, cordon or
@@ -63,18 +63,16 @@ func markDriverRisk(in *Sides, s *inventory.Subject, before, after []Assessment)
 			left.Delete(node.Before.Name)
 		}
 	}
-	c := Change{Before: before[0], After: after[0]}
+	c := Change{Before: before, After: after}
 	countsAll := c.wakesWorkload() || len(left) > 0
 
 	at := slices.IndexFunc(is.Gaps, func(gap restart.DriverGap) bool { return countsAll || !slices.Contains(was.Gaps, gap) })
 	couldNotStart := c.Before.Has(diagnose.ResultDenied) && !c.wakesWorkload()
 	if at < 0 || couldNotStart || c.After.Has(diagnose.ResultPending) {
-		return
+		return nil
 	}
 
 	advice := advise.OfDoubt(is.Gaps[at].Doubt())
-	advice.Fixes = []fix.Fix{{Kind: fix.Correct, Actor: fix.Admin, Text: "first run that driver on every node that the workload can use"}}
-	for i := range after {
-		after[i].setUnknown(advice, doubtedPod{driverGap: is.Gaps[at]})
-	}
+	advice.Fixes = []fix.Fix{advise.RunDriver("that driver", "on every node that the workload can use")}
+	return &doubt{advice, doubtedPod{driverGap: is.Gaps[at]}}
 }

@@ -1,4 +1,5 @@
-// Package correction names the lines that a proposed change drops or misspells, such as a toleration of a class.
+// Package correction names the lines that a proposed change drops or misspells, such as a toleration of a class. It also
+// names a spread that the change adds to a class, and that its nodes cannot satisfy.
 //
 // A correction is the first fix of such a change, because the author has probably overlooked the line. Any other harmful
 // change has no correction: its author knows how to give up, so its first fix is the step that makes it work.
@@ -28,6 +29,7 @@ const (
 	KeepLabel
 	KeepDefault
 	KeepNamedClass
+	RelaxSpread
 )
 
 var kinds = map[Kind]struct {
@@ -43,6 +45,7 @@ var kinds = map[Kind]struct {
 	KeepLabel:      {format: "keep the label %[2]s on node %[1]s"},
 	KeepDefault:    {format: "keep %[2]q as the default class for namespace %[1]s"},
 	KeepNamedClass: {format: "keep %[1]s in class %[2]q", editsWorkload: true, repeats: fix.NameClass},
+	RelaxSpread:    {format: "set whenUnsatisfiable of the spread over %[1]s to ScheduleAnyway, without minDomains, in class %[2]q"},
 }
 
 // maxNames limits the names in the text of one step.

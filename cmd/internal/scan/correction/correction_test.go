@@ -56,7 +56,7 @@ func TestKey_IgnoresOnlyNames(t *testing.T) {
 
 func TestOrder(t *testing.T) {
 	grant := fix.Fix{Kind: fix.GrantClass, Text: "grant the class"}
-	edit := fix.Fix{Kind: fix.RemoveConstraint, Text: "if it can run elsewhere, remove the selector"}
+	edit := fix.Fix{Kind: fix.RemoveConstraint, Text: "remove the selector"}.If("if it can run elsewhere")
 	var none, keepsClass, keepsGrant Correction
 	keepsClass.AddFor(KeepSelector, "gpu", "pool=gpu")
 	keepsGrant.AddFor(KeepGrant, "gpu", "ml")
@@ -67,15 +67,15 @@ func TestOrder(t *testing.T) {
 		want       []string
 	}{
 		"the correction leads": {keepsClass, []fix.Fix{edit, grant},
-			[]string{`keep the selector pool=gpu in class "gpu"`, "if you mean it and it can run elsewhere, remove the selector", "if you mean it, grant the class"}},
+			[]string{`keep the selector pool=gpu in class "gpu"`, "if it can run elsewhere, remove the selector", "if you mean it, grant the class"}},
 		"a fix repeats the correction": {keepsGrant, fix.Order([]fix.Fix{grant}), []string{`keep ml in spec.exclusive.namespaces of class "gpu"`}},
-		"no correction":                {none, []fix.Fix{grant, edit}, []string{edit.Text, "if you mean it, grant the class"}},
-		"a fix joins an ordered grant": {none, append(fix.Order([]fix.Fix{grant}), edit), []string{edit.Text, "if you mean it, grant the class"}},
+		"no correction":                {none, []fix.Fix{grant, edit}, []string{edit.Line(), "if you mean it, grant the class"}},
+		"a fix joins an ordered grant": {none, append(fix.Order([]fix.Fix{grant}), edit), []string{edit.Line(), "if you mean it, grant the class"}},
 		"only a grant":                 {none, []fix.Fix{grant}, []string{"change it to run on nodes that it may use", "if you mean it, grant the class"}},
 	} {
 		var got []string
 		for _, f := range tt.correction.Order(tt.fixes) {
-			got = append(got, f.Text)
+			got = append(got, f.Line())
 		}
 		if diff := cmp.Diff(tt.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)

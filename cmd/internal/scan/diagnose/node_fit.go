@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/constraints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
 )
@@ -123,4 +124,16 @@ func limitingClaim(d *Diagnosis, pod *corev1.Pod) string {
 		}
 	}
 	return ""
+}
+
+// ReachesLocalVolumes is like reachesVolumes for the volumes that are tied to something else than a zone.
+func (d *Diagnosis) ReachesLocalVolumes(pod *corev1.Pod, node *corev1.Node) bool {
+	return !slices.ContainsFunc(inventory.ClaimsOf(&pod.Spec), func(claim string) bool {
+		bound, _ := d.Lookups.BoundVolume(pod.Namespace, claim) // checkVolumes reports the error
+		if bound == nil {
+			return false
+		}
+		_, zones := volumes.Zones(bound)
+		return len(zones) == 0 && volume.CheckNodeAffinity(bound, node.Labels) != nil
+	})
 }

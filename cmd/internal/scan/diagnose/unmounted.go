@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/nodelimit"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/internal/volumes"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/restart"
@@ -16,8 +17,20 @@ import (
 // This file supports the check of claims that no workload accounts for, such as the home of a notebook user who is
 // logged out.
 
-// ClaimsOfWorkloads returns the claims in the namespaces that a Pod mounts, a template names or a workload retains.
-func (d *Diagnosis) ClaimsOfWorkloads(namespaces sets.Set[string]) sets.Set[types.NamespacedName] {
+// ClaimsOf returns the claims that a Pod mounts, or that a template names or retains. A finished Job has none.
+func (d *Diagnosis) ClaimsOf(it *admit.Item) []string {
+	if it.IsFinished() {
+		return nil
+	}
+	if it.IsPod() {
+		return it.Claims
+	}
+	retained, _ := d.Lookups.RetainedClaims(it.TemplateOf) // checkVolumes reports the error
+	return slices.Concat(it.Claims, retained)
+}
+
+// ClaimsInUse returns the claims of the namespaces that some Pod or template accounts for.
+func (d *Diagnosis) ClaimsInUse(namespaces sets.Set[string]) sets.Set[types.NamespacedName] {
 	items := slices.Clone(d.Items)
 	for _, storage := range d.Storage {
 		items = append(items, storage.Item)
@@ -25,14 +38,10 @@ func (d *Diagnosis) ClaimsOfWorkloads(namespaces sets.Set[string]) sets.Set[type
 
 	used := sets.New[types.NamespacedName]()
 	for _, it := range items {
-		if !namespaces.Has(it.Object.Namespace) || it.IsFinished() {
+		if !namespaces.Has(it.Object.Namespace) {
 			continue
 		}
-		var retained []string
-		if !it.IsPod() {
-			retained, _ = d.Lookups.RetainedClaims(it.TemplateOf) // CheckUnmountedClaims reports the error
-		}
-		for _, claim := range slices.Concat(it.Claims, retained) {
+		for _, claim := range d.ClaimsOf(it) {
 			used.Insert(types.NamespacedName{Namespace: it.Object.Namespace, Name: claim})
 		}
 	}
@@ -40,27 +49,26 @@ func (d *Diagnosis) ClaimsOfWorkloads(namespaces sets.Set[string]) sets.Set[type
 }
 
 // CanMount reports whether an admitted Pod could mount its bound volumes on some node, or on one that an autoscaler may
-// add. It ignores room and cordons. The placement snapshot must be loaded, because it has the CSINodes.
-func (d *Diagnosis) CanMount(pod *corev1.Pod, limit nodelimit.Limit) bool {
-	snapshot := d.Cluster.State.Placement()
-	storage := snapshot.NewOverlay(0).Storage
+// add. It ignores room and cordons. snapshot has the CSINodes.
+func (d *Diagnosis) CanMount(pod *corev1.Pod, limit nodelimit.Limit, snapshot *placement.Snapshot) bool {
+	// 1. Without a suitable node, only an autoscaler can help.
+	suits := suitsPod(d, pod)
+	suitable := slices.DeleteFunc(slices.Clone(d.StartedNodes()), func(node *corev1.Node) bool { return !suits(node) })
+	if len(suitable) == 0 {
+		return d.mayGetNode(pod, limit)
+	}
+
+	// 2. One of those nodes must have the CSI drivers. A new node would lack a driver that they all lack.
 	var drivers []string
 	if request, err := placement.FromPod(pod); err == nil {
 		drivers = volumes.NeededDrivers(snapshot, request)
 	}
+	storage := snapshot.NewOverlay(0).Storage
+	return slices.ContainsFunc(suitable, func(node *corev1.Node) bool { return volumes.MissingDriver(storage.Node(node.Name), drivers) == "" })
+}
 
-	suits := suitsPod(d, pod)
-	lacksDriver := false
-	for _, node := range d.StartedNodes() {
-		if !suits(node) {
-			continue
-		}
-		if volumes.MissingDriver(storage.Node(node.Name), drivers) == "" {
-			return true
-		}
-		lacksDriver = true
-	}
-
+// mayGetNode reports whether an autoscaler may add a node for a Pod that no node suits.
+func (d *Diagnosis) mayGetNode(pod *corev1.Pod, limit nodelimit.Limit) bool {
 	failure := &restart.Failure{Pod: pod, Cause: restart.NewCause(restart.CauseNoNode, limit)}
-	return !lacksDriver && decideGrowth(d, failure, limit, d.scalingUp[limit.String()]).Expected
+	return decideGrowth(d, failure, limit, d.scalingUp[limit.String()]).Expected
 }

@@ -64,8 +64,8 @@ func (e *Evaluator) fixesWithExemption(fixes []fix.Fix, exemption *affinityclass
 		return others
 	}
 
-	text := fmt.Sprintf("if AffinityExemption %s is meant for it, add an ownerKind or a podSelector to that exemption", exemption.Name())
-	return slices.Insert(others, 0, fix.Fix{Kind: fix.ScopeExemption, Actor: fix.Admin, Text: text})
+	scope := fix.Fix{Kind: fix.ScopeExemption, Actor: fix.Admin, Text: "add an ownerKind or a podSelector to that exemption"}
+	return slices.Insert(others, 0, scope.If(fmt.Sprintf("if AffinityExemption %s is meant for it", exemption.Name())))
 }
 
 // hasExplicitCreator reports whether the caller has named the account that creates the Pods.
@@ -75,9 +75,7 @@ func (e *Evaluator) hasExplicitCreator() bool { return e.Options.Creator != "" }
 func withUnknownCreator(v review.Verdict, doubt string) review.Verdict {
 	v.Kind = review.Unknown
 	v.Reason = CreatorUnknown
-	v.Message += "; " + doubt
-	v.Problem += "; " + doubt
-	return v
+	return v.WithRemark(doubt)
 }
 
 // checkInjectionExemptions revises the verdict on a Pod that would be injected, if an exemption covers

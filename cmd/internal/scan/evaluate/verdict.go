@@ -323,8 +323,8 @@ func (e *Evaluator) lacksNamedClass(request *review.Request, v *review.Verdict) 
 func warnOfAgentClass(v review.Verdict) review.Verdict {
 	fixes := v.Fixes
 	if v.Reason == review.ClassReserved { // a grant would open the pool to its whole namespace
-		const text = "if it must serve those nodes, replace its class annotation with the selector and the tolerations of that class"
-		fixes = append([]fix.Fix{{Kind: fix.Exempt, Actor: fix.Admin, Text: text}}, fixes...)
+		copyClass := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin, Text: "replace its class annotation with the selector and the tolerations of that class"}
+		fixes = append([]fix.Fix{copyClass.If("if it must serve those nodes")}, fixes...)
 	}
 	return v.Deny(&verdict.Denial{Kind: review.Warned, Reason: v.Reason, Code: v.Code, Broken: v.Violations,
 		Problem: "this node agent does not get the class that it names: " + v.Problem, Fixes: fixes})

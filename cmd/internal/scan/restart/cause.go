@@ -40,6 +40,8 @@ type Cause struct {
 	Taints []string `json:"-"`
 	// MissingPriorityClass is set for a CauseAdmission if the Pod names a PriorityClass that does not exist.
 	MissingPriorityClass string `json:"-"`
+	// IsFromScheduler is true if Detail quotes the real scheduler, because the simulation finds a node.
+	IsFromScheduler bool `json:"-"`
 }
 
 // CauseKind names the filter that rejects the nodes of a class.
@@ -56,7 +58,7 @@ const (
 	CauseAntiAffinity CauseKind = "AntiAffinity"
 	CauseAffinity     CauseKind = "Affinity"
 	CauseCapacity     CauseKind = "Capacity" // a node would fit if its resources were free
-	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even when it is empty
+	CauseResource     CauseKind = "Resource" // no node that the Pod can use has enough of a resource, even if only DaemonSets run there
 	CauseQuota        CauseKind = "Quota"
 	CauseAdmission    CauseKind = "Admission" // another built-in admission plugin rejects the Pod, such as Priority or LimitRanger
 	CauseRollout      CauseKind = "Rollout"   // the new Pods would fit if the old ones were deleted first
@@ -70,12 +72,6 @@ func NewCause(kind CauseKind, l nodelimit.Limit) *Cause {
 		c.Classes = append(c.Classes, class.Name())
 	}
 	return c
-}
-
-// IsReportedLike reports whether two Causes agree in the fields that a report shows. other may be nil.
-func (c *Cause) IsReportedLike(other *Cause) bool {
-	return other != nil && c.Kind == other.Kind && c.Term == other.Term && c.Detail == other.Detail &&
-		c.Fence == other.Fence && slices.Equal(c.Classes, other.Classes) && slices.Equal(c.Rivals, other.Rivals)
 }
 
 // IsRejection reports whether the API server would not create the Pod, which thus never becomes Pending. c may be nil.
@@ -102,6 +98,17 @@ var causeByStage = map[string]CauseKind{
 	placement.StageAntiAffinity:  CauseAntiAffinity,
 	placement.StageAffinity:      CauseAffinity,
 	placement.StageTags:          CauseAffinity,
+}
+
+// CauseOfReason returns the Cause that a filter implies if nothing else is known.
+func CauseOfReason(reason *placement.Reason) *Cause {
+	switch reason.Stage {
+	case placement.StageResources, placement.StageVolumeLimits:
+		return &Cause{Kind: CauseCapacity}
+	case placement.StageQuota:
+		return &Cause{Kind: CauseQuota}
+	}
+	return &Cause{Kind: cmp.Or(causeByStage[reason.Stage], CauseOther), Term: topologyKeyOf(reason)}
 }
 
 // topologyKeyOf returns the topology key of the constraint between Pods that a reason names, or "".
@@ -214,6 +221,7 @@ func taintsOfProviders(nodes []*corev1.Node, limit nodelimit.Limit, pod *corev1.
 type Rejection struct {
 	Cause       *Cause
 	ByAffinity  bool // it has ruled out nodes for that reason
+	ByTaint     bool // it has ruled out nodes for that reason
 	ByRequests  bool // some nodes lack free CPU or memory
 	ByClaim     bool // a claim is missing, unbound or being deleted
 	ByOtherPods bool // it has ruled out nodes by the Pod's own Pod affinity, anti-affinity or spread
@@ -223,7 +231,7 @@ type Rejection struct {
 func ParseRejection(message string, limit nodelimit.Limit) Rejection {
 	reasons, _, _ := strings.Cut(message, " preemption:")
 	c := NewCause(CauseOther, limit)
-	c.Detail = "the scheduler reports: " + reasons
+	c.Detail, c.IsFromScheduler = "the scheduler reports: "+reasons, true
 	if strings.Contains(reasons, "Insufficient") || strings.Contains(reasons, "Too many pods") {
 		c.Kind = CauseCapacity
 	}
@@ -231,6 +239,7 @@ func ParseRejection(message string, limit nodelimit.Limit) Rejection {
 	return Rejection{
 		Cause:       c,
 		ByAffinity:  strings.Contains(reasons, "node affinity"),
+		ByTaint:     strings.Contains(reasons, "untolerated taint"),
 		ByRequests:  strings.Contains(reasons, "Insufficient cpu") || strings.Contains(reasons, "Insufficient memory"),
 		ByClaim:     strings.Contains(strings.ToLower(reasons), "persistentvolumeclaim"),
 		ByOtherPods: strings.Contains(reasons, "didn't match pod "),

@@ -33,75 +33,86 @@ func (r *run) checkEdits() {
 		}
 
 		rollout := r.planner.planRollout(w, HasOlderPods, everyPod)
-		var doubt string
+		var doubt roomDoubt
 		if hasUnknownTemplate {
 			doubt = r.doubtAboutSidecars(r.planner.planRollout(w, HasOlderPods, (*admit.Item).IsOlder))
 		} else {
 			doubt = cmp.Or(r.doubtAboutStrategy(rollout), r.doubtAboutScaleUp(rollout))
 		}
-		if doubt == "" {
+		if doubt.text == "" {
 			continue
 		}
 		for _, it := range rollout.items() {
-			r.predictionOf(it).RoomDoubt = bounded.Shorten(doubt, maxDoubtLength)
+			own := r.predictionOf(it)
+			own.RoomDoubt, own.RoomReason = bounded.Shorten(doubt.text, maxDoubtLength), doubt.reason
 		}
 	}
 }
 
+// roomDoubt says why a rollout may stall. It is zero if there is no doubt.
+type roomDoubt struct {
+	text   string
+	reason *placement.Reason // may be nil
+}
+
+func newRoomDoubt(text string, reason *placement.Reason) roomDoubt {
+	return roomDoubt{text + ": " + reason.Summary(), reason}
+}
+
 // doubtAboutSidecars says why a rollout may stall if the template of the running Pods is not known. What only those Pods
 // have may come from that template, or from a webhook that adds it again.
-func (r *run) doubtAboutSidecars(rollout *plan) string {
+func (r *run) doubtAboutSidecars(rollout *plan) roomDoubt {
 	for i := range rollout.steps {
 		rollout.steps[i].newPod.KeepsExtras = true
 	}
 	result, err := r.simulateAlone(rollout, admit.WithPolicy, placement.FullResult)
 	if err != nil || result.Reasons == nil {
-		return ""
+		return roomDoubt{}
 	}
-	return "its Pods have containers or requests that its template lacks, and a webhook may add them again: " + cmp.Or(result.Reasons...).Summary()
+	return newRoomDoubt("its Pods have containers or requests that its template lacks, and a webhook may add them again", cmp.Or(result.Reasons...))
 }
 
 // doubtAboutStrategy says why the next rollout of a workload may stall with its new update strategy, if it would finish
 // with the stored one. Such an edit starts no rollout itself.
-func (r *run) doubtAboutStrategy(rollout *plan) string {
+func (r *run) doubtAboutStrategy(rollout *plan) roomDoubt {
 	edited := rollout.workload.Template().TemplateOf
 	stored := &edited.AsStored().Status
 	if edited.ReplacesPods || stored.Halted || stored.Strategy == rollout.strategy {
-		return ""
+		return roomDoubt{}
 	}
 	withStoredStrategy := *rollout
 	withStoredStrategy.strategy = stored.Strategy
 
 	after, err := r.simulateAlone(rollout, admit.WithPolicy, placement.FullResult)
 	if err != nil || after.Reasons == nil && after.Unknown == nil {
-		return ""
+		return roomDoubt{}
 	}
 	if before, err := r.simulateAlone(&withStoredStrategy, admit.WithPolicy, placement.FullResult); err != nil || !isSafe(before) {
-		return ""
+		return roomDoubt{}
 	}
 
 	if reason := cmp.Or(after.Reasons...); reason != nil {
-		return "its next rollout would stall with the new update strategy: " + reason.Summary()
+		return newRoomDoubt("its next rollout would stall with the new update strategy", reason)
 	}
-	return "its next rollout may stall with the new update strategy: " + strings.Join(after.Unknown, "; ")
+	return roomDoubt{"its next rollout may stall with the new update strategy: " + strings.Join(after.Unknown, "; "), after.RoomReason}
 }
 
 // doubtAboutScaleUp says why a Deployment that gets both a new template and more replicas may not start its rollout. Its
 // controller first scales the old ReplicaSet to the new count, and those Pods can take the room of the new ones.
-func (r *run) doubtAboutScaleUp(rollout *plan) string {
+func (r *run) doubtAboutScaleUp(rollout *plan) roomDoubt {
 	w := rollout.workload
 	hasRollingUpdate := w.Kind == inventory.Deployment && !rollout.strategy.Paired
 	if !hasRollingUpdate || !w.Template().TemplateOf.ReplacesPods || !r.scalesUp(rollout) {
-		return ""
+		return roomDoubt{}
 	}
 
 	input, err := r.inputOf(rollout, admit.WithPolicy)
 	if err != nil {
-		return "" // the joint restart has reported it
+		return roomDoubt{} // the joint restart has reported it
 	}
 	old, err := placement.FromPod(w.CurrentPod.ExistingPod())
 	if err != nil {
-		return ""
+		return roomDoubt{}
 	}
 	old = old.Recreated()
 	old.Generated = true
@@ -120,7 +131,7 @@ func (r *run) doubtAboutScaleUp(rollout *plan) string {
 	scaleUp.Replicas = append(scaleUp.Replicas, surge...)
 
 	if reason := cmp.Or(r.simulate(scaleUp)[0].Reasons...); reason != nil {
-		return "its controller first adds Pods of the old template, so change the template first and the replicas afterwards: " + reason.Summary()
+		return newRoomDoubt("its controller first adds Pods of the old template, so change the template first and the replicas afterwards", reason)
 	}
-	return ""
+	return roomDoubt{}
 }

@@ -119,7 +119,7 @@ func (r *run) checkNextRollouts(results []placement.RestartResult) {
 			doubt += ": " + reason.Summary()
 		}
 		if move := slices.Index(r.plans, p.precedingMove); move >= 0 && isSafe(&results[move]) {
-			results[move] = placement.RestartResult{Unknown: []string{doubt}, DependsOnRoom: true}
+			results[move] = placement.RestartResult{Unknown: []string{doubt}, DependsOnRoom: true, RoomReason: cmp.Or(next.Reasons...)}
 		}
 	}
 }

@@ -41,6 +41,9 @@ type Prediction struct {
 	// Doubt says why the Phase of its workload could not be determined. RoomDoubt is set instead if more free resources
 	// would remove the doubt.
 	Doubt, RoomDoubt string
+	// RoomReason and ImmediateClaim are as in placement.RestartResult.
+	RoomReason     *placement.Reason
+	ImmediateClaim string
 	// DriverRisk is set only for a CronJob or a workload with no running Pod, in the Prediction that OfWorkload returns.
 	// It does not affect the Phase.
 	DriverRisk DriverRisk

@@ -36,13 +36,13 @@ func (r *run) record(p *plan, input *placement.Restart, result *placement.Restar
 		}
 	}
 
-	var roomDoubt string
+	var aboutRoom string
 	somePodFails := result.Reasons != nil
 	switch {
 	case somePodFails:
 		r.recordFailures(p, result)
 	case result.DependsOnRoom:
-		roomDoubt = bounded.Shorten(strings.Join(result.Unknown, "; "), maxDoubtLength)
+		aboutRoom = bounded.Shorten(strings.Join(result.Unknown, "; "), maxDoubtLength)
 	case len(result.Unknown) > 0:
 		r.setDoubt(strings.Join(result.Unknown, "; "), items...)
 	}
@@ -62,7 +62,8 @@ func (r *run) record(p *plan, input *placement.Restart, result *placement.Restar
 		own := r.predictionOf(it)
 		own.Trigger = p.trigger
 		own.Displaced = own.Displaced || result.Displaced
-		own.RoomDoubt = cmp.Or(own.RoomDoubt, roomDoubt)
+		own.RoomDoubt, own.RoomReason = cmp.Or(own.RoomDoubt, aboutRoom), cmp.Or(own.RoomReason, result.RoomReason)
+		own.ImmediateClaim = cmp.Or(own.ImmediateClaim, result.ImmediateClaim)
 		if victims != nil {
 			own.Victims = victims
 			own.Harm = max(own.Harm, r.victims.harmOf(result))

@@ -113,7 +113,7 @@ func deliverToPods(release string) string {
 
 // editDaemonSet is the fix for a DaemonSet.
 const editDaemonSet = "set the class's selector in spec.template.spec.nodeSelector, through its Helm chart; " +
-	"or, as an admin, create an AffinityExemption for its namespace, if it must run on every node"
+	"or, as an admin, if it must run on every node, create an AffinityExemption for its namespace"
 
 // kubectlDryRunStderr creates the Pod with kubectl as a dry run and returns kubectl's standard
 // error.

@@ -240,9 +240,9 @@ func findClassInValues(text []byte, targetPath string, valuesLeft *int) (class j
 
 // valuesUnread is the verdict when a valuesFrom source that might name a class could not be read.
 func valuesUnread(field string, err error) *verdict.Denial {
-	d := &verdict.Denial{Reason: verdict.ValuesUnreadable, Cause: verdict.CauseClass, Field: "spec.valuesFrom", Problem: bounded.Shorten(field, message.MaxQuotedLength*2)}
+	d := &verdict.Denial{Reason: verdict.ValuesUnreadable, Cause: verdict.CauseClass, Field: "spec.valuesFrom"}
 	// The last argument is the reason for a Forbidden error, which is the same here as for any other error.
-	return d.Unread(err, verdict.ByUser(useAnnotationAdvice), verdict.ValuesUnreadable)
+	return d.Unread(bounded.Shorten(field, message.MaxQuotedLength*2), err, verdict.ByUser(useAnnotationAdvice), verdict.ValuesUnreadable)
 }
 
 // tooManyReferences is the verdict when valuesFrom exceeds maxReferences. It replaces the text of valuesUnread,

@@ -78,9 +78,7 @@ func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdi
 		if errors.Is(unmet.Err, placement.ErrTooMuch) {
 			fixes = verdict.ByUser("give it fewer terms, requirements and tolerations: " + unmet.Err.Error())
 		}
-		// Unread completes this sentence, for example with "could not be read now".
-		denied.Problem = "the nodes and Pods needed to check its binary affinity"
-		return denied.Unread(unmet.Err, fixes, verdict.NeighboursForbidden)
+		return denied.Unread("the nodes and Pods needed to check its binary affinity", unmet.Err, fixes, verdict.NeighboursForbidden)
 	case len(unmet.Neighbours.FirstOfGroup) > 0:
 		denied.Problem = firstOfGroupProblem(unmet.Neighbours.FirstOfGroup)
 		denied.Fixes = verdict.ByUser(firstOfGroupAdvice)

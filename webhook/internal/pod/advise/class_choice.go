@@ -105,7 +105,7 @@ func (a *adviser) chooseSuitable(suitable []*affinityclass.Class, old string) fi
 	choice := a.chooseFix(suitable, old)
 	wereCompared := len(suitable) > 0 && len(suitable) <= maxComparedClasses && !a.isLarge()
 	if wereCompared && len(a.workingClasses(a.unpinned, suitable)) == 0 {
-		choice.Text += ", and remove the node constraints that exclude that class"
+		choice.Also = fixbuilder.RemoveExcludingConstraints
 	}
 	return choice
 }

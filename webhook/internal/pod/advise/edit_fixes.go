@@ -79,7 +79,7 @@ func (a *adviser) editFix(e *podEdit, selector string) fix.Fix {
 // thenRecreateGatedPod extends a fix that removes something. The API server accepts only additions to a gated Pod.
 func (a *adviser) thenRecreateGatedPod(f fix.Fix) fix.Fix {
 	if a.Kind == gather.GateRemoval && a.workload.Kind == decoded.PodKind.Kind {
-		f.Text += ", and create the Pod again"
+		f.Then = fixbuilder.RecreatePod
 	}
 	return f
 }

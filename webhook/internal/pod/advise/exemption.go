@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/webhook/fix"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 )
 
@@ -27,13 +28,14 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 	exemption := fix.Fix{Kind: fix.Exempt, Actor: fix.Admin}
 	switch {
 	case a.isPerNode() && a.Pod.MayBeNodeAgent():
-		exemption.Text = "if it must run on these nodes, create an AffinityExemption for its controller" + orExclude
+		exemption.Condition = "if it must run on these nodes"
+		exemption.Text = "create an AffinityExemption for its controller" + orExclude
 		return askFirst("check whether it must run on these nodes", exemption, fixes)
 	case a.isPerNode():
-		exemption.Text = "create an AffinityExemption for its namespace, if it must run on every node"
-		return append(fixes, exemption)
+		return append(fixes, fixbuilder.ExemptEveryNode)
 	case a.isPinnedHelper():
-		exemption.Text = "if a trusted controller creates it, create an AffinityExemption with its username and a podSelector" + orExclude
+		exemption.Condition = "if a trusted controller creates it"
+		exemption.Text = "create an AffinityExemption with its username and a podSelector" + orExclude
 		return askFirst("check whether it must run on that node", exemption, fixes)
 	}
 	return fixes
@@ -45,12 +47,9 @@ func (a *adviser) withExemption(fixes []fix.Fix) []fix.Fix {
 func askFirst(question string, exemption fix.Fix, fixes []fix.Fix) []fix.Fix {
 	fixes = fix.Order(append([]fix.Fix{exemption}, fixes...))
 
-	first := &fixes[0]
-	if hasCondition := strings.HasPrefix(first.Text, "if "); !hasCondition {
-		first.Text = question + ", and if not, " + first.Text
-	}
+	first := fixes[0].If(question + ", and if not")
 	first.Kind, first.Patch, first.Command = fix.Inspect, "", ""
-	return fixes
+	return append([]fix.Fix{first}, fixes[1:]...)
 }
 
 // mayNeedExemption reports whether an exemption would admit the Pod, and no other fix is clearly better.

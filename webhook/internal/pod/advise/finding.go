@@ -57,9 +57,9 @@ func describeUnreadPolicy(d *gather.Description, err error) *verdict.Denial {
 			Problem: "it is pinned to a node by " + field + ", and no Nodes were read", Fixes: verdict.ByUser("add that Node to the input")}
 	}
 
-	// Unread completes the Problem. It uses ClassForbidden if RBAC forbade the read, and otherwise advises a retry.
-	denied := &verdict.Denial{Cause: verdict.CauseClass, Problem: verdict.UnreadSubject(err, "its AffinityClass or Tenant")}
-	return denied.Unread(err, verdict.Retry(), verdict.ClassForbidden)
+	// Unread uses ClassForbidden if RBAC forbade the read, and otherwise advises a retry.
+	denied := &verdict.Denial{Cause: verdict.CauseClass}
+	return denied.Unread(verdict.UnreadSubject(err, "its AffinityClass or Tenant"), err, verdict.Retry(), verdict.ClassForbidden)
 }
 
 // describeOwner describes a missing or unreadable owner, with the fix if the failure is permanent.

@@ -1,16 +1,14 @@
 package advise
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/fix/classref"
-	"github.com/cozystack/affinityclass/webhook/internal/message"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 )
 
@@ -29,7 +27,7 @@ func (a *adviser) grant(class string) fix.Fix {
 
 	allow := classref.Allow(a.Namespace, class, a.NamespacePolicy)
 	if a.NamespacePolicy.SelfRestricted { // a list of allowed classes that a tenant wrote for itself grants nothing, so both are needed
-		allow.Text += ", and " + a.Namespace + " to the class's " + classref.GrantField
+		allow.Also = a.Namespace + " to the class's " + classref.GrantField
 	}
 	return allow
 }
@@ -52,7 +50,7 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 	}
 
 	if a.describeRuntimeClassRequest(name) != "" { // to remove the RuntimeClass would take the Pod out of its sandbox
-		f := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "if another RuntimeClass suits it, name that one", Field: a.workload.Path("spec.runtimeClassName")}
+		f := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: "name that one", Field: a.workload.Path("spec.runtimeClassName")}.If("if another RuntimeClass suits it")
 		return []fix.Fix{a.thenRecreateGatedPod(a.workload.Edit(f, nil))}
 	}
 
@@ -71,11 +69,7 @@ func (a *adviser) leavePool(name string) []fix.Fix {
 		return nil
 	}
 
-	own := "its " + strings.Join(requests, " and ") + " for that pool"
-	f := fix.Fix{Kind: fix.RemoveConstraint, Actor: fix.User, Text: "if it can run elsewhere, remove " + own, Field: a.workload.Path(field)}
-	if devices := a.devices(); len(devices) > 0 {
-		f.Text = fmt.Sprintf("if it can run without %s, remove that request and %s", message.Quoted(devices[0]), own)
-	}
+	f := fixbuilder.LeavePool(requests, a.devices(), a.workload.Path(field))
 	return []fix.Fix{a.thenRecreateGatedPod(a.workload.Edit(f, nil))}
 }
 

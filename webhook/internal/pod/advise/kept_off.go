@@ -31,11 +31,11 @@ func (w *writer) explainExclusion(v verdict.Verdict) verdict.Verdict {
 	isQueuedJob := w.Template != nil && w.Template.Owner.Kind == "Job" && w.Subject().Labels[decoded.KueueQueueLabel] != ""
 	switch {
 	case isQueuedJob:
-		grant.Text += ", and then create the Job again"
+		grant.Then = "then create the Job again"
 	case mayFailByDeletion(w.Description):
-		grant.Text += "; that helps only new Pods"
+		grant.Remark = "that helps only new Pods"
 	default:
-		grant.Text += ", and then delete the Pending Pods"
+		grant.Then = "then delete the Pending Pods"
 	}
 
 	cause := verdict.Denial{

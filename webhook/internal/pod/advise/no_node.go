@@ -96,19 +96,35 @@ func noNodeWarnings(d *gather.Description) []string {
 		}
 	}
 
-	class := newAdviser(d).className(d.Compiled[len(d.Compiled)-1].Name())
+	a := newAdviser(d)
+	class := a.className(d.Compiled[len(d.Compiled)-1].Name())
 	var problem string
 	switch closest {
 	case lacksLabels:
-		problem = fmt.Sprintf("no node of %s matches its nodeSelector and node affinity; name a class that has such nodes", class)
+		problem = fmt.Sprintf("no node of %s matches its nodeSelector and node affinity; %s", class, a.otherClassOr("correct or remove the constraint that they lack"))
 	case lacksDevices:
-		problem = fmt.Sprintf("no node that it selects in %s has %s; name a class that has such nodes", class, message.Quoted(strings.Join(matcher.devices, " and ")))
+		problem = fmt.Sprintf("no node that it selects in %s has %s; %s", class, message.Quoted(strings.Join(matcher.devices, " and ")), a.otherClassOr("remove that request, or ask an admin for such nodes"))
 	case hasTaints:
 		problem = describeTaints(d, matcher, class)
 	default:
 		return nil // the class has no nodes, which its own status reports
 	}
 	return []string{message.Clip(message.Printable(title(d) + ": it cannot be scheduled, because " + problem))}
+}
+
+// otherClassOr advises the classes that the Pod may use and that have a node for it. If there are none, it returns edit.
+func (a *adviser) otherClassOr(edit string) string {
+	_, compatible := a.otherClasses()
+	var names []string
+	for _, class := range compatible {
+		if !slices.Contains(a.Classes.Names, class.Name()) {
+			names = append(names, class.Name())
+		}
+	}
+	if len(names) == 0 {
+		return edit
+	}
+	return "name a class that has such nodes (" + fixbuilder.ListClasses(names) + ")"
 }
 
 func isInEveryClass(classes []*affinityclass.Class, node *corev1.Node) bool {
@@ -135,7 +151,7 @@ func describeTaints(d *gather.Description, matcher *nodeMatcher, class string) s
 		}
 		isReserved := slices.ContainsFunc(d.Reserved, func(reserved *affinityclass.Class) bool { return reserved.Has(node) })
 		if !isReserved && ifTolerated.match(node) == noMismatch {
-			return fmt.Sprintf("every node of %s has the taint %s; add the toleration, or name another class", class, list(shared))
+			return fmt.Sprintf("every node of %s has the taint %s; add the toleration", class, list(shared))
 		}
 		present = append(present, node.Spec.Taints...)
 	}

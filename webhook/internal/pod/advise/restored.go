@@ -34,8 +34,8 @@ func OnWait(o *Outcome, wait decide.Wait) verdict.Verdict {
 	}
 
 	cause, fixes := describeWait(o, wait)
-	if len(w.Pod.Spec.Claims) > 0 && fixes[0].Text != restoreAgain.Text {
-		fixes[0].Text += "; keep the Pod, because a replacement would start on an empty volume"
+	if len(w.Pod.Spec.Claims) > 0 && fixes[0] != restoreAgain {
+		fixes[0].Remark = "keep the Pod, because a replacement would start on an empty volume"
 	}
 	v := w.deny(&verdict.Denial{Problem: "the restored Pod waits because " + cause, Fixes: fixes})
 	if wait.Cause == decide.ReadFailed {

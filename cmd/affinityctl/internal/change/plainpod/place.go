@@ -104,7 +104,7 @@ func (p *placer) evaluate(class *affinityclass.Class, pod *corev1.Pod) *Result {
 	default:
 		r.stop(NoNode, checks.ReasonNoNodes, "no node matches "+class.String())
 		if advice, _ := p.scan.ExpectsNode(class); len(advice.Fixes) > 0 {
-			r.Repair = advice.Fixes[0].Text
+			r.Repair = advice.Fixes[0].Line()
 		}
 	}
 	return r

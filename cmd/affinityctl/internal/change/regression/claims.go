@@ -21,7 +21,7 @@ func findStrandedClaims(couldMount, canMount map[inventory.Object]bool) (found [
 		found = append(found, newWarning(claim, diagnose.ReasonVolumeOutsideClass, "", advise.Advice{
 			Problem: conclusion.Name(claim) + " is not mounted now, and a new Pod that names no class would have no node that can mount it",
 			Fixes: []fix.Fix{{Kind: fix.Correct, Actor: fix.User,
-				Text: "if the data is still needed, keep a node for it in the default class, or have its Pods name a class that has one"}},
+				Text: "keep a node for it in the default class, or have its Pods name a class that has one", Wording: fix.Wording{Condition: "if the data is still needed"}}},
 		}))
 	}
 

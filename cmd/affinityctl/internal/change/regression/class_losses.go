@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change/plainpod"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/webhook/checks"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
@@ -104,10 +105,8 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 		}
 
 		f.Correction = c.correctClass(name)
-		if is.Reason == checks.ReasonNodesNotTolerated && c.gainsTaint(edited) {
-			f.Fixes = []fix.Fix{{Kind: fix.TolerateInClass, Actor: fix.Admin, Text: "have class " + name + " tolerate each new taint in the same change"}}
-		} else if f.Fixes == nil && f.Correction.IsEmpty() {
-			f.Fixes = []fix.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "first give class " + name + " a node that its Pods can use, or have it tolerate the taints of its own nodes"}}
+		if blocking := c.findTaintsInTheWay(edited); is.Reason == checks.ReasonNodesNotTolerated && blocking != nil {
+			f.Fixes = []fix.Fix{advise.TolerateInClass(name, blocking)}
 		}
 		if was.CanRun() {
 			f.fail(is)
@@ -118,7 +117,7 @@ func (c comparison) compareClass(name string) (f Finding, isLoss bool) {
 	// 3. No node shows whether its Pods still run.
 	if reason, edit := c.findUnconfirmedEdit(name); edit != "" {
 		f = newClassLoss(name, reason, "", edit+", and has no node to confirm that its Pods still run")
-		f.Fixes = []fix.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "start a node of the pool first, and check the change again"}}
+		f.Fixes = []fix.Fix{advise.StartOneNode}
 		f.isDoubt = true
 		return f, true
 	}

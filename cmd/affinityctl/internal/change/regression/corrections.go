@@ -3,6 +3,7 @@ package regression
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/taints"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/compare"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
+	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
 )
 
 // This file finds the dropped or misspelled line that causes a finding. The scan does the same for workloads.
@@ -75,16 +77,30 @@ func (c comparison) keepLabels(class *affinityclass.Class) (keep correction.Corr
 	return keep
 }
 
-// gainsTaint reports whether the change gives a node that the Pods of a class could use a taint which they do not tolerate.
-func (c comparison) gainsTaint(class *affinityclass.Class) bool {
-	return slices.ContainsFunc(c.before.plain.Naming(class.Name()).Nodes, func(was *corev1.Node) bool {
-		isNew := func(taint corev1.Taint) bool {
-			hadIt := slices.ContainsFunc(c.before.nodes[was.Name].Spec.Taints, func(t corev1.Taint) bool { return isSameTaint(t, taint) })
-			return !hadIt && !taints.IsTransient(taint.Key)
+// findTaintsInTheWay returns the taints that a class must tolerate for its Pods to get a node: those that the change gives to
+// one that they could use, or else those that all its nodes have. It returns nil if no fix may tolerate them.
+func (c comparison) findTaintsInTheWay(class *affinityclass.Class) []corev1.Taint {
+	var members []*corev1.Node
+	for _, was := range c.before.plain.Naming(class.Name()).Nodes {
+		if is := c.after.nodes[was.Name]; is != nil && class.Has(is) {
+			members = append(members, is)
 		}
-		is := c.after.nodes[was.Name]
-		return is != nil && slices.ContainsFunc(taints.Blocking(class, is), isNew)
-	})
+	}
+	if all := slices.Collect(maps.Values(c.after.nodes)); members == nil && len(fixbuilder.SharedTaints(all, class.Has)) > 0 {
+		members = slices.DeleteFunc(all, func(node *corev1.Node) bool { return !class.Has(node) })
+		slices.SortFunc(members, func(a, b *corev1.Node) int { return strings.Compare(a.Name, b.Name) })
+	}
+
+	for _, node := range members {
+		isClosed := func(t corev1.Taint) bool {
+			reserves := func(other *affinityclass.Class) bool { return other != class && other.Has(node) }
+			return taints.MustNotTolerate(t, class) || slices.ContainsFunc(c.after.policies.Exclusive(), reserves)
+		}
+		if blocking := taints.Blocking(class, node); !slices.ContainsFunc(blocking, isClosed) {
+			return blocking
+		}
+	}
+	return nil
 }
 
 // correctNamespace keeps what the change takes from a namespace whose Pods cannot use a class.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -35,6 +36,8 @@ type Finding struct {
 
 	Class      string                `json:"-"` // the class that it is about, if any
 	Correction correction.Correction `json:"-"`
+	// IsPurpose is true for a namespace that a new reservation keeps out. Only JSON and YAML list it.
+	IsPurpose bool `json:"-"`
 
 	phrase   string // for the headline; may be empty
 	isAdvice bool   // no value of --fail-on selects it
@@ -59,7 +62,7 @@ func (f Finding) GroupKey() string {
 		return f.Reason
 	}
 	subject := cmp.Or(f.cause, f.Class, conclusion.Name(f.Object))
-	return strings.Join([]string{string(f.Severity), f.failOn, f.Object.Kind, f.Reason, subject, f.Correction.Key()}, "\n")
+	return strings.Join([]string{string(f.Severity), f.failOn, f.Object.Kind, f.Reason, subject, f.Correction.Key(), strconv.FormatBool(f.IsPurpose)}, "\n")
 }
 
 // comparison has both sides of a change.

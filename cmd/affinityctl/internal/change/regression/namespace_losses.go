@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -98,10 +100,10 @@ func (n *namespaceComparison) findLosses(classes []string) (found []Finding) {
 		f := n.newLoss(cmp.Or(strings.Join(withdrawn, ","), n.was.Unnamed.Class))
 		f.Reason, f.phrase, f.cause = reasonWithdrawn, "would lose the use of a class", what
 		f.Problem = "new Pods of namespace " + n.name + " " + what
+		f.IsPurpose = what == describeLostClasses(withdrawn) && !slices.ContainsFunc(withdrawn, n.isLostWithoutNewReservation)
 		found = append(found, f)
 	case len(withdrawn) > 0:
-		found[0].Problem += "; its Pods also " + what
-		found[0].cause += what
+		found[0].Problem, found[0].cause = fix.Clauses(found[0].Problem, "its Pods also "+what), found[0].cause+what
 	}
 	if len(found) > 0 {
 		return found
@@ -230,11 +232,27 @@ func skippedDefault(policies *policy.Snapshot, namespace string) (name, class st
 	return "", ""
 }
 
+// isLostWithoutNewReservation reports whether the namespace loses a class for another reason than that the change starts to
+// reserve it, or all its nodes.
+func (n *namespaceComparison) isLostWithoutNewReservation(class string) bool {
+	keepsOut := func(reserved *affinityclass.Class) bool {
+		pool := n.after.pools[reserved.Name()]
+		isOutside := func(node *corev1.Node) bool { return !pool.reserves(node.Name) }
+		hasClass := reserved.Name() == class || !slices.ContainsFunc(n.was.Naming(class).Nodes, isOutside)
+		return len(n.before.pools[reserved.Name()].taints) == 0 && !n.nsPolicy.Grants(reserved.Name()) && hasClass
+	}
+	return !n.nsPolicy.Allows(class) || !slices.ContainsFunc(n.after.policies.Exclusive(), keepsOut)
+}
+
+func describeLostClasses(classes []string) string {
+	return "can no longer use class " + output.Some(classes, advise.MaxNames)
+}
+
 // describeWithdrawal says what the Pods of the namespace no longer get, or returns "".
 func (n *namespaceComparison) describeWithdrawal(withdrawn, classes []string) string {
 	var parts []string
 	if len(withdrawn) > 0 {
-		parts = append(parts, "can no longer use class "+output.Some(withdrawn, advise.MaxNames))
+		parts = append(parts, describeLostClasses(withdrawn))
 	}
 
 	// To choose another default is a move, and no loss.

@@ -50,6 +50,7 @@ func List(report *scan.ImpactReport, findings []Finding) (items []Item) {
 	var warnings, advice []Item
 	for _, f := range findings {
 		switch {
+		case f.IsPurpose:
 		case f.failOn != "":
 			items = append(items, Item{[]string{f.failOn}, f.Object, f.Object.Kind, f.phrase, mayBeIntended})
 		case f.Severity == diagnose.Problem:

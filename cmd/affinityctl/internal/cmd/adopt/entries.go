@@ -101,7 +101,7 @@ func causesText(entries []entry, width int) string {
 		for _, c := range e.points {
 			point := conclusion.Point{Object: e.object, Conclusion: c}
 			if e.record != nil {
-				point.Cause, point.Total = conclusion.PointOf(e.record, c).Cause, e.record.Observed.Pods
+				point.Total = e.record.Observed.Pods
 			}
 			points = append(points, point)
 		}

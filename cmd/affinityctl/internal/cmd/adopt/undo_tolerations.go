@@ -67,7 +67,7 @@ func (o *Options) checkTolerations(report *scan.ImpactReport, before baseline) {
 			}
 			c.Problem = fmt.Sprintf("it relies on an autoscaler to add a node of class %q, and that node may need the injected tolerations", class.Name())
 			c.Fixes, c.Cause = copyTolerations(c.Workload, tolerations), nil
-		case losesToleration && c.Cause != nil && c.Cause.Kind == restart.CauseTaint:
+		case losesToleration && c.Cause != nil && (c.Cause.Kind == restart.CauseTaint || len(c.Cause.Taints) > 0):
 			c.Fixes = copyTolerations(c.Workload, tolerations)
 		}
 		kept = append(kept, c)

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
+	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -107,7 +108,7 @@ func pointsOf(record *scan.WorkloadRecord, listed []scan.Finding) []conclusion.P
 
 	return output.MapSlice(conclusion.Points(record), func(c scan.Conclusion) conclusion.Point {
 		if isFine { // the conclusion does not explain the entry, so the first Pod's finding does
-			c.Problem = strings.TrimPrefix(c.Problem+"; "+adviceOn(&listed[0]).Problem, "; ")
+			c.Advice = advise.Advice{Problem: fix.Clauses(c.Problem, adviceOn(&listed[0]).Problem), Fixes: c.Fixes}
 		}
 		point := conclusion.PointOf(record, c)
 		point.Details = details
@@ -137,7 +138,7 @@ func (r Report) otherEntries(width int) string {
 	var points []conclusion.Point
 	for _, p := range r.otherProblems() {
 		point := conclusion.Point{Object: cmp.Or(p.Workload, p.Objects[0]), Conclusion: p.Conclusion()} // a problem of a release has no Workload
-		point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", conclusion.Name(point.Object), p.Reason, p.Problem), Fixes: p.Fixes}
+		point.Advice = p.About(fmt.Sprintf("%s: %s: ", conclusion.Name(point.Object), p.Reason))
 		if affected := conclusion.AffectedObjects(&p, point.Object); affected != "" {
 			point.Details = []string{affected}
 		}
@@ -253,6 +254,7 @@ func (s *MisplacedReport) Text(width int) string { return s.Listing().Text(width
 // Listing implements output.List.
 func (s *MisplacedReport) Listing() output.Listing {
 	listing := output.Listing{Header: []string{"NAMESPACE", "OWNER", "PLACED", "NODE"}, Notes: s.Notes}
+	listing.Title = fmt.Sprintf("%d of the Pods and Machines could not be scheduled on their current node again.", len(s.Placed))
 	if len(s.Notes) == 0 {
 		listing.Empty = "Every Pod and Machine could still be scheduled on its current node."
 	}

@@ -31,16 +31,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 // listClasses returns the report of Run, and the objects that it was built from.
 func listClasses(ctx context.Context, src *source.Source, o loadOptions) (*Report, *state.State, error) {
-	var seen coverage // the loader records in it what could not be read
-	load := seen.loadCluster
-	fromSnapshot := len(src.Files) > 0
-	if fromSnapshot {
-		load = seen.loadFiles
-	}
-	read, inventory, err := load(ctx, src, o)
+	in, err := load(ctx, src, o)
 	if err != nil {
 		return nil, nil, err
 	}
+	read, inventory, seen := in.state, in.inventory, in.coverage
 
 	report := &Report{Classes: describe.Classes(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
 	// There is no inventory of workloads if the user may not read them.
@@ -49,7 +44,7 @@ func listClasses(ctx context.Context, src *source.Source, o loadOptions) (*Repor
 			return nil, nil, exit.Unavailable(err)
 		}
 	}
-	if seen.namespace != "" { // the loader sets it for o.forNamespace
+	if seen.namespace != "" {
 		report.Namespace = new(describe.NewNamespace(read, seen.namespace))
 		describeForNamespace(read, report.Namespace, report.Classes)
 	}

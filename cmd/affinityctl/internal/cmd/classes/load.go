@@ -12,78 +12,101 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file reads the cluster or the snapshot, and records which kinds could not be read.
-// An unread kind is shown as unknown in the report. If markUnread is given a note, the command also exits with
-// status 1.
+// This file reads the cluster or the snapshot, and finds out which kinds could not be read.
 
 type loadOptions struct {
 	forNamespace bool // as in Options
 	allPods      bool // keep the Pods of all namespaces, for the free capacity or the Occupancy
 }
 
-// loadFiles reads a snapshot, and marks the kinds that it lacks as unread.
-func (s *coverage) loadFiles(ctx context.Context, src *source.Source, o loadOptions) (*state.State, *source.Inventory, error) {
-	options := source.InventoryOptions{SkipEvents: true}
-	if o.forNamespace {
-		s.namespace = *src.Namespace
+// input is what a report is built from.
+type input struct {
+	state *state.State
+	// inventory has the workloads. It is nil if the user may not read the Pods, or the policy that gives them their classes.
+	inventory *source.Inventory
+	coverage  coverage
+}
+
+func load(ctx context.Context, src *source.Source, o loadOptions) (*input, error) {
+	if fromSnapshot := len(src.Files) > 0; fromSnapshot {
+		return loadFiles(ctx, src, o)
 	}
+	return loadCluster(ctx, src, o)
+}
+
+// loadFiles reads a snapshot.
+func loadFiles(ctx context.Context, src *source.Source, o loadOptions) (*input, error) {
+	options := source.InventoryOptions{SkipEvents: true}
 	if o.allPods {
 		options.Whole = []schema.GroupKind{state.Pod}
 	}
 	inventory, err := src.LoadInventory(ctx, options)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	inventory.ListedIn(s.namespace) // count only the Pods and workloads of this namespace; "" sets no limit
-	read := inventory.State()
 
-	if read.Unread("", state.Namespace) != nil {
-		s.markUnread(state.Namespace)
+	var namespace string // empty for all
+	if o.forNamespace {
+		namespace = *src.Namespace
 	}
-	needed := []struct {
-		from schema.GroupKind // the kind in the files
-		kind schema.GroupKind // the kind that the report shows
-		note string
+	inventory.ListedIn(namespace)
+	return &input{inventory.State(), inventory, coverageOfFiles(inventory.State(), namespace, src.Rules.Tenants.Kind().GroupKind())}, nil
+}
+
+// coverageOfFiles returns the kinds that a snapshot lacks. tenants is the kind that describes tenants there.
+func coverageOfFiles(read *state.State, namespace string, tenants schema.GroupKind) coverage {
+	found := coverage{namespace: namespace}
+	lacksNamespaces := read.Unread("", state.Namespace) != nil
+	if lacksNamespaces {
+		found.markUnread(state.Namespace)
+	}
+
+	for _, needed := range []struct {
+		inFiles, inReport schema.GroupKind
+		note              string
 	}{
 		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: classes cannot be listed"},
 		{state.Node, state.Node, "the files have no Nodes: the nodes of each class are unknown"},
 		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: the releases of each class are unknown"},
-		{src.Rules.Tenants.Kind().GroupKind(), state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
-	}
-	for _, each := range needed {
-		// If the files have no object of a kind (Count is 0), the cluster may have none, or the kind may not have
-		// been exported. LoadInventory has already decided that from the other objects, and read.Unread has the
-		// result. For example, absent Tenants count as unread only if some Namespace belongs to a tenant.
-		// mayBeOmitted is the fallback for files that lack the Namespaces too: assume that the kind was left out.
-		mayBeOmitted := s.unread[state.Namespace] && read.Count(each.from) == 0
-		if read.Unread("", each.from) != nil || mayBeOmitted {
-			s.markUnread(each.kind, each.note)
+		{tenants, state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
+	} {
+		// The Namespaces show whether an absent kind was left out, or the cluster has none. Without them, assume the first.
+		mayBeOmitted := lacksNamespaces && read.Count(needed.inFiles) == 0
+		if read.Unread("", needed.inFiles) != nil || mayBeOmitted {
+			found.markUnread(needed.inReport, needed.note)
 		}
 	}
-	return read, inventory, nil
+	return found
 }
 
-// loadCluster reads the classes and the workloads from the cluster. It returns no Inventory if the user
-// may not read the Pods, or the policy that gives them their classes.
-func (s *coverage) loadCluster(ctx context.Context, src *source.Source, o loadOptions) (*state.State, *source.Inventory, error) {
-	read, err := s.loadClusterState(ctx, src, o)
-	if err != nil || read.Count(state.AffinityClass) == 0 {
-		return read, nil, err
-	}
-	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{SkipEvents: true})
-	// The classes can be listed without their workloads, so this error does not stop the report.
-	if err != nil && !apierrors.IsForbidden(err) {
-		s.notes = append(s.notes, "could not count the workloads: "+err.Error())
-	}
-	return read, inventory, nil
-}
-
-// loadClusterState reads the whole cluster or, if o.forNamespace is set, the objects relevant to one
-// namespace. AffinityClasses are required. Other forbidden kinds are marked as unread.
-func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, o loadOptions) (*state.State, error) {
-	cluster, err := src.Connect()
+// loadCluster reads the whole cluster or, if o.forNamespace is set, the objects relevant to one namespace.
+func loadCluster(ctx context.Context, src *source.Source, o loadOptions) (*input, error) {
+	// 1. Read the classes and what decides who may use them.
+	read, namespace, err := readPolicy(ctx, src, o)
 	if err != nil {
 		return nil, err
+	}
+	covered, err := coverageOfCluster(read, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if read.Count(state.AffinityClass) == 0 {
+		return &input{state: read, coverage: covered}, nil
+	}
+
+	// 2. Read the workloads. The classes can be listed without them, so an error does not stop the report.
+	inventory, err := src.LoadInventory(ctx, source.InventoryOptions{SkipEvents: true})
+	if err != nil && !apierrors.IsForbidden(err) {
+		covered.notes = append(covered.notes, "could not count the workloads: "+err.Error())
+	}
+	return &input{read, inventory, covered}, nil
+}
+
+// readPolicy lists the classes, Nodes and Namespaces. It also returns the selected namespace, or "" for all.
+func readPolicy(ctx context.Context, src *source.Source, o loadOptions) (_ *state.State, namespace string, _ error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, "", err
 	}
 
 	clusterKinds := []schema.GroupKind{state.AffinityClass, state.Node, state.Namespace}
@@ -92,9 +115,9 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, o l
 	options := state.Options{Extent: state.PoliciesOnly, Tentative: true, Whole: clusterKinds, Scope: src.Rules.Scope, Tenants: src.Rules.Tenants}
 	if o.forNamespace {
 		if err := cluster.CheckNamespace(ctx); err != nil {
-			return nil, err
+			return nil, "", err
 		}
-		s.namespace = cluster.Namespace
+		namespace = cluster.Namespace
 		toList = []schema.GroupKind{state.AffinityClass, state.Node}
 	}
 	if o.allPods {
@@ -105,49 +128,47 @@ func (s *coverage) loadClusterState(ctx context.Context, src *source.Source, o l
 
 	read := state.New(options)
 	if err := cluster.List(ctx, read, "", toList...); err != nil {
-		return nil, exit.Unavailable(err)
+		return nil, "", exit.Unavailable(err)
 	}
-	if err := cluster.LoadNamespacePolicy(ctx, read, s.namespace); err != nil {
-		return nil, exit.Unavailable(err)
+	if err := cluster.LoadNamespacePolicy(ctx, read, namespace); err != nil {
+		return nil, "", exit.Unavailable(err)
 	}
 
 	// A cluster without the CRD has no classes, which is not a failed read.
 	source.IgnoreUnserved(read, state.AffinityClass)
-
-	if err := s.markForbiddenKinds(read, o.forNamespace); err != nil {
-		return nil, err
-	}
-	// The server may govern or restrict a namespace that this command does not, because its --platform-label or
-	// --tenant-source differs. The command may then have overlooked Tenants, so show them as unknown.
-	if differs := source.RulesMismatch(read, ""); differs != nil {
-		s.markUnread(state.Tenant, differs.Error())
-	}
-	return read, nil
+	return read, namespace, nil
 }
 
-// markForbiddenKinds marks the kinds that the user may not read. It fails if a read failed for another
-// reason, or if the AffinityClasses are missing.
-func (s *coverage) markForbiddenKinds(read *state.State, forNamespace bool) error {
+// coverageOfCluster returns the kinds that the user may not read. It fails if a read failed for another reason, or if the
+// AffinityClasses are missing.
+func coverageOfCluster(read *state.State, namespace string) (coverage, error) {
+	found := coverage{namespace: namespace}
+	forNamespace := namespace != ""
 	for _, kind := range []schema.GroupKind{state.AffinityClass, state.Node, state.Pod, state.Namespace, state.HelmRelease, state.Tenant} {
-		missing := read.Unread(s.namespace, kind)
+		missing := read.Unread(namespace, kind)
 		switch {
 		case missing == nil:
 			continue
 		case kind == state.AffinityClass || !apierrors.IsForbidden(missing):
-			return exit.Unavailable(missing)
-		case forNamespace && decidesAllowed(read, s.namespace, kind):
-			s.markUnread(kind, "could not determine which classes are allowed: "+missing.Error())
+			return coverage{}, exit.Unavailable(missing)
+		case forNamespace && decidesAllowed(read, namespace, kind):
+			found.markUnread(kind, "could not determine which classes are allowed: "+missing.Error())
 		case forNamespace || kind == state.Namespace || kind == state.Pod: // the users of one namespace are not expected to read these
-			s.markUnread(kind)
+			found.markUnread(kind)
 		default:
-			s.markUnread(kind, "some columns are unknown, because you lack permission: "+missing.Error())
+			found.markUnread(kind, "some columns are unknown, because you lack permission: "+missing.Error())
 		}
 	}
-
-	if !forNamespace && len(s.notes) > 0 {
-		s.notes = append(s.notes, "to see the classes of your own namespace, use -n")
+	if !forNamespace && len(found.notes) > 0 {
+		found.notes = append(found.notes, "to see the classes of your own namespace, use -n")
 	}
-	return nil
+
+	// The server may govern or restrict a namespace that this command does not, because its --platform-label or
+	// --tenant-source differs. The command may then have overlooked Tenants, so show them as unknown.
+	if differs := source.RulesMismatch(read, ""); differs != nil {
+		found.markUnread(state.Tenant, differs.Error())
+	}
+	return found, nil
 }
 
 // decidesAllowed reports whether objects of a kind determine which classes a namespace may use.

@@ -45,7 +45,7 @@ func (d Denial) groupKey() groupKey {
 		words := slices.DeleteFunc(strings.Fields(d.Message), func(word string) bool {
 			return strings.HasPrefix(word, object.Namespace+"/"+object.Name) || strings.Trim(word, "():;,") == object.Name
 		})
-		point.Problem = strings.Join(words, " ")
+		point.Cause = advise.Cause{Term: strings.Join(words, " ")}
 	}
 	return groupKey{d.State, d.Verdict, point.Key()}
 }
@@ -54,7 +54,7 @@ func (d Denial) point() conclusion.Point {
 	kind, name, _ := strings.Cut(d.objects()[0], "/")
 	return conclusion.Point{
 		Object:     inventory.Object{Kind: kind, Namespace: d.Namespace, Name: name},
-		Conclusion: scan.Conclusion{Reason: review.Reason(d.Reason), Advice: advise.Advice{Problem: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes}},
+		Conclusion: scan.Conclusion{Reason: review.Reason(d.Reason), Advice: advise.Advice{Problem: cmp.Or(d.Problem, d.Message), Fixes: d.Fixes, Cause: d.Cause}},
 	}
 }
 

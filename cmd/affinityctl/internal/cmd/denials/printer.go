@@ -27,7 +27,7 @@ func (r *Report) Listing() output.Listing {
 	for _, group := range GroupByCause(r.Denials) {
 		rows := output.MapSlice(group, tableRow)
 		explained := group.Points().Explain()
-		rows[0].Note, rows[0].Fixes, rows[0].More = explained.Note, explained.Fixes, explained.More
+		rows[0].Note, rows[0].Fixes, rows[0].Members, rows[0].More = explained.Note, explained.Fixes, explained.Members, explained.More
 		list.Rows = append(list.Rows, rows...)
 	}
 	return list

@@ -9,7 +9,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/disruption"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
-	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
 // This file explains why an evicted Pod or Machine finds no other node, or may find none. A surge.Place is its predicted
@@ -81,7 +80,7 @@ func unplacedCause(sim *surge.Report, place *surge.Place) output.Cause {
 		cause.Details = []string{"A new node would not help either."} // the cause already has the reason
 	default:
 		cause.Details = []string{"A new node would not help either: " + rejection.Summary()}
-		cause.Fixes = []fix.Fix{advise.FixForStage(rejection.Stage)}
+		cause.Fixes = advise.ForStage(rejection.Stage)
 	}
 
 	if len(unusable) > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/correction"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 )
 
@@ -24,8 +25,8 @@ type wording struct {
 	closing              []output.Entry
 }
 
-// wording words the report. ifDifferent is as for mergeFixes.
-func (r Report) wording(ifDifferent string) wording {
+// wording words the report.
+func (r Report) wording() wording {
 	w := wording{notes: slices.Concat(r.Notes, r.Caveats)}
 	for _, why := range r.Rejected {
 		w.rejections = append(w.rejections, output.Entry{Severity: output.Blocking, Heading: why})
@@ -36,14 +37,15 @@ func (r Report) wording(ifDifferent string) wording {
 
 	harmed, unharmed := r.entries()
 	w.harms = slices.Concat(
-		r.describeFindings(diagnose.Problem, "Problem", ifDifferent),
-		output.MapSlice(output.GroupBy(harmed, (*entry).groupKey), func(same []*entry) output.Entry { return group(same).describe(ifDifferent) }),
-		r.describeFindings(diagnose.Warning, "Warning", ifDifferent),
+		r.describeFindings(diagnose.Problem, "Problem"),
+		output.MapSlice(output.GroupBy(harmed, (*entry).groupKey), func(same []*entry) output.Entry { return group(same).describe() }),
+		r.describeFindings(diagnose.Warning, "Warning"),
 	)
-	w.unharmed = describeUnharmed(unharmed)
-	if len(unharmed) > 0 && r.Verdict().Outcome != regression.Passes {
+	if len(unharmed) > 0 && r.Verdict().Outcome != regression.Passes { // the report is about the work
 		w.unharmedCount = []output.Entry{{Severity: output.Harmless, Heading: "Nothing gets worse for " + output.Plural(len(unharmed), "workload") + "."}}
+		unharmed = slices.DeleteFunc(unharmed, func(e *entry) bool { return !e.Worst.GainsPlatform })
 	}
+	w.unharmed = describeUnharmed(unharmed)
 
 	for _, f := range r.NoteFixes {
 		w.closing = append(w.closing, output.Entry{Severity: output.Harmless, Fixes: []fix.Fix{f}})
@@ -56,7 +58,7 @@ func (r Report) wording(ifDifferent string) wording {
 
 // Answer returns the wording of the report for the web UI.
 func (r Report) Answer() output.Answer {
-	w := r.wording(fixesAlike)
+	w := r.wording()
 	return output.Answer{
 		Headline: r.headline(),
 		Entries:  slices.Concat(w.rejections, w.openings, w.harms, w.unharmedCount, w.unharmed),
@@ -68,24 +70,24 @@ func (r Report) Answer() output.Answer {
 // Text formats the report for a terminal: the headline, the nodes that the change opens, one entry for each cause
 // of harm, and one line for the unharmed workloads.
 func (r Report) Text(width int) string {
-	w := r.wording(seeYAML)
+	w := r.wording()
 	start := output.Wrap(r.headline().Text, width, 2)
 	for _, e := range w.rejections {
 		start += output.Wrap("  "+e.Heading, width, 4)
 	}
 	for _, e := range w.openings {
-		start += output.Wrap(e.Heading, width, 2)
+		start += output.WrapClauses(e.Heading, width, 2)
 	}
 
 	sections := []string{start}
 	for _, e := range w.harms {
 		text := output.Wrap(e.Heading, width, 4)
 		for _, line := range e.Lines {
-			text += output.Wrap("  "+line, width, 4)
+			text += output.WrapClauses("  "+line, width, 4)
 		}
 		sections = append(sections, text+e.FixText(width))
 	}
-	if len(w.unharmed) > 0 {
+	if len(w.unharmedCount)+len(w.unharmed) > 0 {
 		sections = append(sections, output.Wrap(w.unharmedParagraph(), width, 2))
 	}
 
@@ -108,7 +110,7 @@ func (w *wording) unharmedParagraph() string {
 	isTruncated := false
 	for i, e := range w.unharmed {
 		newNotes := slices.DeleteFunc(slices.Clone(e.Lines), func(note string) bool { return slices.Contains(sentences, note) })
-		if i >= maxNamed && len(newNotes) == 0 {
+		if i >= maxExamples && len(newNotes) == 0 {
 			isTruncated = true
 			continue
 		}
@@ -152,24 +154,26 @@ func (r Report) headline() output.Label {
 }
 
 // describeFindings returns one entry for each cause of the Findings that have a severity.
-func (r Report) describeFindings(severity diagnose.Severity, label, ifDifferent string) (entries []output.Entry) {
+func (r Report) describeFindings(severity diagnose.Severity, label string) (entries []output.Entry) {
 	for _, same := range output.GroupBy(r.Findings, regression.Finding.GroupKey) {
 		first := same[0]
-		if first.Severity != severity {
+		if first.Severity != severity || first.IsPurpose {
 			continue
 		}
 
 		described := output.Entry{
 			Severity: conclusion.SeverityOf(scan.Conclusion{Severity: severity}),
 			Heading:  label + " after the change: " + first.Problem + " (" + first.Reason + ")",
-			Fixes:    mergeFixes(same, func(f regression.Finding) (correction.Correction, []fix.Fix) { return f.Correction, f.Fixes }, ifDifferent),
+			Members: withSharedCorrection(same, func(f regression.Finding) (correction.Correction, output.Member) {
+				return f.Correction, conclusion.MemberOf(f.Object, f.Fixes)
+			}),
 		}
-		names := output.MapSlice(same, func(f regression.Finding) string { return conclusion.Name(f.Object) })
-		if others := names[1:]; len(others) > 0 {
-			described.Lines = []string{strings.TrimSpace(output.ListLine(conclusion.SameHolds, others, maxNamed)) + "."}
+		objects := output.MapSlice(same, func(f regression.Finding) inventory.Object { return f.Object })
+		if others := objects[1:]; len(others) > 0 {
+			described.Lines = []string{strings.TrimSpace(conclusion.SameHolds) + " " + conclusion.NameAll(others) + "."}
 		}
-		if len(names) > 1+maxNamed {
-			described.Objects = names
+		if len(objects) > 1+output.MaxNamed {
+			described.Objects = output.MapSlice(objects, conclusion.Name)
 		}
 		entries = append(entries, described)
 	}

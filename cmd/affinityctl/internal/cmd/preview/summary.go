@@ -179,7 +179,7 @@ func commonCause(group []*Item) output.Cause {
 	cause := output.MergeCauses(output.MapSlice(group, (*Item).cause))[0]
 	shortfall := group[0].Shortfall
 	if shortfall != "" && !slices.ContainsFunc(group, func(i *Item) bool { return i.Shortfall != shortfall }) {
-		cause.Problem += ", " + shortfall + " short"
+		cause.Problem = group[0].describeResult() + ", " + shortfall + " short"
 	}
 	return cause
 }
@@ -199,19 +199,25 @@ func (i *Item) severity() output.Severity {
 	return output.Blocking
 }
 
+func (i *Item) describeResult() string {
+	switch {
+	case i.Rejected != "":
+		return verdictText(i.Verdict) + ", it would not be created"
+	case i.CandidateCount == 0 && !i.Running:
+		return fmt.Sprintf("%s, 0 of %d nodes", verdictText(i.Verdict), i.total)
+	}
+	return verdictText(i.Verdict)
+}
+
 // cause describes the result, without what differs between the Pods of a workload.
 func (i *Item) cause() output.Cause {
-	c := output.Cause{Severity: i.severity(), Kind: i.Object.Kind, Names: []string{i.name()}, Problem: verdictText(i.Verdict)}
+	c := output.Cause{Severity: i.severity(), Kind: i.Object.Kind, Names: []string{i.name()}, Problem: i.describeResult()}
 	if i.Rejected != "" {
-		c.Problem += ", it would not be created"
 		c.Details = []string{cmp.Or(i.Problem, i.Rejected)}
 		c.Fixes = i.Fixes
 		return c
 	}
 
-	if i.CandidateCount == 0 && !i.Running {
-		c.Problem += fmt.Sprintf(", 0 of %d nodes", i.total)
-	}
 	c.Obstacles = i.obstacles
 	if i.Full != "" {
 		c.Details = append(c.Details, i.Full)

@@ -80,7 +80,7 @@ func (c *Check) findingsByWorkload() (groups [][]Finding) {
 // nil unless the object is a scanned workload.
 func newEntry(c *Check, worstFirst []Finding, record *scan.WorkloadRecord) Entry {
 	f := worstFirst[0]
-	e := Entry{Finding: f, check: c.Name, alsoOf: f.Workload, IsStopped: isStopped(record) || slices.ContainsFunc(worstFirst, isRecentDenial)}
+	e := Entry{Finding: f, check: c.Name, alsoOf: f.Workload, IsStopped: isStopped(record) || slices.ContainsFunc(worstFirst, isDeniedNow)}
 
 	if record != nil && c.Name == workloadsCheck && record.Conclusion.Result != diagnose.ResultRuns {
 		e.IsConclusion = true
@@ -90,14 +90,14 @@ func newEntry(c *Check, worstFirst []Finding, record *scan.WorkloadRecord) Entry
 	}
 
 	point := conclusion.Point{Object: f.Workload}
-	point.Advice = advise.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes}
+	point.Advice = advise.Advice{Problem: cmp.Or(f.Problem, f.Message), Fixes: f.Fixes, Cause: f.Cause}
 	if f.Object != nil {
 		point.Object = cmp.Or(f.Workload, *f.Object)
 	}
 	// A finding may only repeat the summary of its check, such as "expires in 2d". That makes sense only beside
 	// the name of the check.
 	if f.Message == c.Summary {
-		point.Problem = c.Name + ": " + point.Problem
+		point.Advice = point.About(c.Name + ": ")
 	}
 	e.Group = conclusion.Group{point}
 	e.also = output.MapSlice(worstFirst[1:], func(f Finding) string { return f.Reason })
@@ -152,12 +152,12 @@ var classFaults = map[string]restart.CauseKind{
 func (e Entry) isCoveredBy(other Entry) bool {
 	kind, isClassFault := classFaults[e.Reason]
 	point := other.Group[0]
-	if !isClassFault || point.Cause == nil || rank(other.Result) < rank(e.Result) {
+	if !isClassFault || rank(other.Result) < rank(e.Result) {
 		return false
 	}
 
 	fixesClass := len(point.Fixes) > 0 && point.Fixes[0].Actor == fix.Admin && !point.Fixes[0].LeavesClass
-	return fixesClass && point.Cause.Kind == kind && slices.Equal(point.Cause.Classes, []string{e.Group[0].Object.Name})
+	return fixesClass && point.Cause.NoNode == kind && point.Cause.Classes == e.Group[0].Object.Name
 }
 
 func (e Entry) isInstallationProblem() bool {

@@ -50,13 +50,11 @@ func forbiddenResource(in *source.Inventory, kind schema.GroupKind) (_ schema.Gr
 
 // permitKind returns the fix that lets the server read a resource.
 func permitKind(resource schema.GroupResource) fix.Fix {
-	f := fix.AddOwnerKinds(resource)
+	ending := fix.WithOtherOwnerKinds
 	if settings.DefaultKinds().ReadableKinds.Has(resource) {
-		f.Text += ", or upgrade without --reuse-values to get the default ownerKinds, which has this kind"
-	} else {
-		f.Text += ", " + fix.WithOtherOwnerKinds
+		ending = "or upgrade without --reuse-values to get the default ownerKinds, which has this kind"
 	}
-	return f
+	return fix.AddOwnerKinds([]schema.GroupResource{resource}, ending)
 }
 
 // addFailuresOnceReadable reports the workloads that would be denied or Pending if the server could read their owners.
@@ -210,7 +208,7 @@ func rejectedObjectFinding(kind schema.GroupVersionKind, resource schema.GroupRe
 	result, problem := Warning, cause+"; unless it gets that permission, "+rejection
 	if isPermittedByDefault := settings.DefaultKinds().ReadableKinds.Has(resource); !isPermittedByDefault {
 		result, problem = Problem, cause+", so "+rejection
-		permission.Text += "; or, " + fix.RemoveUnreadableClass
+		permission.Remark = "or, " + fix.RemoveUnreadableClass.Line()
 	}
 
 	named := inventory.Object{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind, Namespace: object.GetNamespace(), Name: object.GetName()}

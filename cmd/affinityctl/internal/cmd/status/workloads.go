@@ -43,11 +43,7 @@ func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
 	addOtherConclusions(&workloads, scanned)
 	r.addUnread(&workloads, scanned)
 
-	// The creator of a Pod without an owner has seen its denial, and nothing shows that the Pod is still wanted.
-	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, func(f Finding) bool {
-		isOwnerless := f.Workload == inventory.Object{} && f.Object != nil && f.Object.Kind == state.Pod.Kind
-		return isRecentDenial(f) && !isOwnerless
-	})
+	r.hasRecentDenials = slices.ContainsFunc(workloads.Findings, isDeniedNow)
 
 	workloads.Summary = conclusion.CountPods(r.Pods.Total, r.Pods.Verdicts)
 	if podsUnread && r.Pods.Total == 0 {
@@ -62,7 +58,12 @@ func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
 	return workloads
 }
 
-func isRecentDenial(f Finding) bool { return f.Reason == string(diagnose.ReasonPodsDenied) }
+// isDeniedNow reports whether a finding is about a recent denial of Pods that are still wanted. The creator of a Pod without
+// an owner has seen its denial, and nothing shows that it wants the Pod.
+func isDeniedNow(f Finding) bool {
+	isOwnerless := f.Workload == inventory.Object{} && f.Object != nil && f.Object.Kind == state.Pod.Kind
+	return f.Reason == string(diagnose.ReasonPodsDenied) && !isOwnerless
+}
 
 // countVerdicts fills r.Pods and r.WorkloadsByVerdict.
 func (r *Report) countVerdicts(scanned *scan.Scan) {

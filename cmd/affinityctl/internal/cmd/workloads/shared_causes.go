@@ -7,7 +7,6 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/conclusion"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/diagnose"
 )
 
@@ -65,7 +64,7 @@ func (s sharedCauses) text(width int) string {
 func (f objectFinding) point() conclusion.Point {
 	point := conclusion.Point{Object: f.Object}
 	point.Severity = f.Severity
-	point.Advice = advise.Advice{Problem: fmt.Sprintf("%s: %s: %s", f.Reason, conclusion.Name(f.Object), f.Problem), Fixes: f.Fixes}
+	point.Advice = f.About(fmt.Sprintf("%s: %s: ", f.Reason, conclusion.Name(f.Object)))
 	return point
 }
 

@@ -85,7 +85,7 @@ func (c *Chart) addHint(t *Template, r *check.Result, found region) {
 	// injection can reach the Pod, offer that or the verdict's own edit of the constraints.
 	edit := slices.IndexFunc(r.Fixes, func(f review.Fix) bool { return f.Kind == fix.AddConstraints })
 	if !r.Pinned && edit >= 0 {
-		r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Text)
+		r.PreferFix(c.injectHint(r) + ", or " + r.Fixes[edit].Line())
 	}
 }
 

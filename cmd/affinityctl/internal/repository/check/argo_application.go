@@ -1,7 +1,6 @@
 package check
 
 import (
-	"cmp"
 	"maps"
 	"strings"
 
@@ -94,7 +93,7 @@ func (c *checker) addArgoItem(report *Report, item *Item) {
 
 	title := objectTitle(&Result{Object: inventory.ObjectOf(&item.document)})
 	for _, mistake := range review.KeyMistakes(argo.namespace) {
-		report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + cmp.Or(mistake.Edit, mistake.Fix.Text))
+		report.Warn(title + ": managedNamespaceMetadata: " + mistake.Problem + "; " + mistake.Fix.Text)
 	}
 
 	if invalid := validateNamespaceMetadata(argo.namespacePath, nil, argo.namespace); len(invalid) > 0 {

@@ -148,15 +148,16 @@ func mayBePlural(resource, kind string) bool {
 }
 
 func (p *KindPredictor) unreadableKindVerdict(object *lineage.Object, served servedResource, mode policy.Mode) *review.Verdict {
-	permission := fix.AddOwnerKinds(served.GroupResource)
+	permission := fix.AddOwnerKinds([]schema.GroupResource{served.GroupResource}, fix.WithOtherOwnerKinds)
+	var plural, export string
 	if served.guessed {
-		permission.Text += " (kubectl api-resources shows the exact plural)"
+		plural = "kubectl api-resources shows the exact plural"
 	}
-	permission.Text += ", " + fix.WithOtherOwnerKinds
 	if p.Settings == nil {
-		permission.Text += `; if the server has that entry, export its settings as in "affinityctl help server-settings"`
+		export = `if the server has that entry, export its settings as in "affinityctl help server-settings"`
 	}
-	removal := fix.Fix{Kind: fix.Correct, Actor: fix.User, Text: fix.RemoveUnreadableClass}
+	permission.Remark = fix.Clauses(plural, export)
+	removal := fix.RemoveUnreadableClass
 
 	v := &review.Verdict{
 		Kind:    review.Denied,

@@ -10,6 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/fix"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -68,6 +69,7 @@ type Result struct {
 
 	isPod, installsChart bool
 	details              []string // lines for the text format, which do not repeat Message
+	cause                advise.Cause
 	omission             Omission
 	deployers            []Source // see Origin.Deployers
 }
@@ -113,6 +115,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		Code:          v.Code,
 		Message:       v.Message,
 		Problem:       cmp.Or(v.Problem, v.Message),
+		cause:         advise.OfVerdict(v).Cause,
 		Fixes:         v.Fixes,
 		Warnings:      v.Warnings,
 		Violations:    scan.ViolationsOf(template, v),

@@ -62,7 +62,7 @@ func (g *unknownGroup) text(width int) string {
 		detail := cmp.Or(r.omission.Detail, r.Problem)
 		// NotChecked results share the fix of their group, which is printed once below. Any other result has its own.
 		if r.Reason != NotChecked && len(r.Fixes) > 0 {
-			detail += "; " + r.Fixes[0].Text
+			detail += "; " + r.Fixes[0].Line()
 		}
 		details = appendNew(details, detail)
 		commands = appendNew(commands, r.omission.Commands...)
