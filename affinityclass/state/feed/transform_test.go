@@ -86,9 +86,10 @@ func daemonSetRequest(t *testing.T, set string) *placement.Request {
 // resizes, ports, affinity terms and the controller.
 func TestCut_DoesNotChangePreviews(t *testing.T) {
 	newcomers := map[string]*placement.Request{
-		"asks nothing":  newPodRequest(t, func(*corev1.Pod) {}),
-		"has no room":   newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("1500m") }),
-		"has just room": newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("700m") }),
+		"asks nothing":                    newPodRequest(t, func(*corev1.Pod) {}),
+		"has no room":                     newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("1500m") }),
+		"has just room":                   newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("600m") }),
+		"needs the room of the neighbour": newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("700m") }),
 		"wants the port": newPodRequest(t, func(p *corev1.Pod) {
 			p.Spec.Containers[0].Ports = complexPod().Spec.Containers[0].Ports
 		}),
@@ -107,6 +108,10 @@ func TestCut_DoesNotChangePreviews(t *testing.T) {
 	whole.SetNode(stocked())
 	whole.SetNode(node("n2"))
 	whole.SetPod(complexPod())
+	neighbour := pod("neighbour", "n1", "other", "none") // it takes room that a new node would have
+	neighbour.Spec.Containers[0].Resources.Requests = cpu("100m")
+	whole.SetPod(neighbour)
+	cut.SetPod(neighbour)
 	cut.SetNode(node("n2"))
 	bare, trimmed := stocked(), complexPod()
 	previews := state.Options{Extent: state.Previews}

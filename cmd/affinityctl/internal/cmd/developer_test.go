@@ -75,7 +75,9 @@ func TestStatus_ReportsDenialsOfAVirtualCluster(t *testing.T) {
 				"involvedObject: {apiVersion: v1, kind: %s, name: tenant}, source: {component: affinity-webhook}, type: Warning, reason: %s, message: denied, lastTimestamp: %q",
 				kind, reason, time.Now().Format(time.RFC3339)))
 			code, out, errs := clitest.Invoke(t, batchPool("", event), "status", "--snapshot", "-")
-			if code != 0 || strings.HasPrefix(out, "Pods were denied recently") != (want && kind != "Pod") || strings.Contains(out, "\n\nNote: "+kind+" shop/tenant") != want {
+			leads := want && kind != "Pod" // nothing shows that a Pod without an owner is still wanted
+			note := "\nNote: " + kind + " shop/tenant"
+			if code != 0 || strings.HasPrefix(out, "Pods were denied recently") != leads || strings.Contains(out, "\n"+note) != leads || strings.Contains(out, note) != want {
 				t.Errorf("%s on a %s: exit status %d, want it reported first: %t\n%s%s", reason, kind, code, want, out, errs)
 			}
 		}

@@ -69,7 +69,7 @@ func TestImpact_FirstFixNamesDroppedOrMisspelledLine(t *testing.T) {
 			args := []string{"impact", "-f", "-", "--snapshot", snapshot}
 
 			code, out, errs := clitest.Invoke(t, tt.change, args...)
-			fixes := regexp.MustCompile(`\n  fix: (?:as an admin, )?` + tt.fix + `\n  or: if you mean it`)
+			fixes := regexp.MustCompile(`\n  fix: (?:as an admin, )?` + tt.fix + `\n  or: `)
 			match := fixes.FindStringSubmatchIndex(out)
 			if code != 1 || match == nil {
 				t.Fatalf("exit code %d, want 1 and %s:\n%s%s", code, fixes, out, errs)
@@ -114,23 +114,23 @@ func TestImpact_FirstFixCompletesTheChange(t *testing.T) {
 		followedCluster, fullerChange objects // nil if the fix leaves it as it is
 	}{
 		{name: "taint on a whole class", cluster: objects{a, b, class, pair}, change: objects{taintedA, taintedB},
-			fix: "as an admin, if you mean it, add that toleration to the class", fullerChange: objects{taintedA, taintedB, classOfPool("old", "old", tolerates)}},
+			fix: `as an admin, if you mean it, add a toleration for t:NoSchedule to spec.tolerations of class "old"`, fullerChange: objects{taintedA, taintedB, classOfPool("old", "old", tolerates)}},
 		{name: "taint on one node", cluster: objects{a, b, class, pair}, change: objects{taintedB},
 			fix: "if you mean it, .*toleration", followedCluster: objects{a, b, class, settledSet("db", "1", tolerates+", "+apart, "old-a", "old-b")}},
 		{name: "cordon", cluster: objects{a, b, class, pair}, change: objects{zonalNode("old", "b", "unschedulable: true")},
-			fix: "as an admin, if you mean it, (first )?add a node", followedCluster: objects{a, b, c, class, pair}},
+			fix: "as an admin, add a node with another topology.kubernetes.io/zone", followedCluster: objects{a, b, c, class, pair}},
 		{name: "deleted node", flag: "--delete", cluster: objects{a, b, class, pair}, change: objects{b},
-			fix: "as an admin, if you mean it, add a node", followedCluster: objects{a, b, c, class, pair}},
+			fix: "as an admin, add a node with another topology.kubernetes.io/zone", followedCluster: objects{a, b, c, class, pair}},
 		{name: "eviction", cluster: objects{a, b, class, onB}, change: objects{zonalNode("old", "b", "taints: [{key: t, effect: NoExecute}]")},
 			fix: "as an admin, if you mean it, first drain each node that it loses", followedCluster: objects{a, b, class, onA}},
 		{name: "old label", cluster: objects{a, withOldLabel, class, withOldSelector}, change: objects{strings.Replace(b, "labels: {", "labels: {legacy: null, ", 1)},
-			fix: "if you mean it, remove the old label last: first .*restart it", followedCluster: objects{a, withOldLabel, class, onB}},
+			fix: "if you mean it, .*restart it, and remove the old label last", followedCluster: objects{a, withOldLabel, class, onB}},
 		{name: "narrower class", cluster: objects{a, b, zonalNode("spare", "c", ""), class, pair}, change: objects{classOfPool("old", "old", notZoneB)},
 			fix: "as an admin, add a node with another topology.kubernetes.io/zone", followedCluster: objects{a, b, c, class, pair}},
 		{name: "Pod affinity", cluster: objects{a, b, class, onB}, change: objects{templateOf(settledSet("db", "1", nearCache, "old-b"))},
-			fix: "first run the Pods that its affinity selects", followedCluster: objects{a, b, class, onB, settledSet("cache", "1", "", "old-a")}},
+			fix: "run the Pods that its Pod affinity selects", followedCluster: objects{a, b, class, onB, settledSet("cache", "1", "", "old-a")}},
 		{name: "DaemonSet without room", cluster: objects{a, b, class, onB}, change: objects{agent("100")},
-			fix: "lower its requests", fullerChange: objects{agent("100m")}},
+			fix: "if it must run on the small nodes too, lower the requests of its containers to a total of 4 cpu or less", fullerChange: objects{agent("100m")}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			run := func(cluster, change objects) (int, string, string) {
@@ -200,8 +200,8 @@ func TestImpact_ToleratesOnlyChosenTaints(t *testing.T) {
 		want         string
 	}{
 		{"the change adds the taint", []string{plain, db}, tainted("b", "db"), "", "fix: if you mean it, add a toleration for db:NoSchedule to the workload"},
-		{"another pool has the added taint", []string{plain, db}, tainted("b", "gpu"), "", "fix: as an admin, if you mean it, provide a node without those taints"},
-		{"only other pools remain", []string{plain, db}, plain, "--delete", "fix: as an admin, if you mean it, provide a node without those taints"},
+		{"another pool has the added taint", []string{plain, db}, tainted("b", "gpu"), "", "fix: as an admin, add a node without the taint arm:NoSchedule or gpu:NoSchedule"},
+		{"only other pools remain", []string{plain, db}, plain, "--delete", "fix: as an admin, add a node without the taint arm:NoSchedule or gpu:NoSchedule"},
 		{"it tolerated the taint before", []string{tainted("b", "db"), tolerant}, strings.Replace(template, "containers:", "tolerations: [], containers:", 1), "",
 			"fix: add a toleration for db:NoSchedule to the workload"},
 	} {

@@ -120,7 +120,8 @@ func TestImpact_IdleClusterGrid(t *testing.T) {
 
 			want := regression.PassesWithWarnings
 			addsEmptyClass := edit.Name == "class-created-before-its-nodes" // no Pod loses anything, but it could be a typo
-			if len(edit.Losses) == 0 && !addsEmptyClass {
+			reserves := edit.Name == "pool-reserved-for-its-team"           // to keep the other namespaces out is its purpose
+			if len(edit.Losses) == 0 && !addsEmptyClass || reserves {
 				want = regression.Passes
 			} else if editsEmptyClass := strings.HasPrefix(edit.Name, "empty-class-"); editsEmptyClass { // no node shows the loss
 				want = regression.Undetermined
@@ -171,10 +172,10 @@ func TestImpact_IdleClusterReportsEachCauseOnce(t *testing.T) {
 		{"toleration", toleratesVendor, dropsToleration, "", fails, `keep the toleration of vendor:NoSchedule in class "gpu"`},
 		{"selector", "", "AffinityClass/old: {spec: {nodeSelector: {pool: typo}}}", "", fails, `keep the selector pool=old in class "old"`},
 		{"label", "", "Node/eu-1: {metadata: {labels: {residency: null, pool: other}}}", "", fails, "keep the label residency=eu on node eu-1\n"},
-		{"new taint", "", "Node/old-1: " + tainted, "", fails, "fix: as an admin, have class old tolerate each new taint"},
+		{"new taint", "", "Node/old-1: " + tainted, "", fails, `fix: as an admin, add a toleration for t:NoSchedule to spec.tolerations of class "old"`},
 		{"tolerated taint", "", "Node/old-1: " + tainted + ", AffinityClass/old: {spec: {tolerations: [{key: t, effect: NoSchedule}]}}", "-n builds", safe, ""},
-		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, "fix: as an admin, have class arm64 tolerate each new taint"},
-		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, "fix: as an admin, have class arm64 tolerate each new taint"},
+		{"renamed taint", "", "Node/arm-1: " + tainted, "", fails, `fix: as an admin, add a toleration for t:NoSchedule to spec.tolerations of class "arm64"`},
+		{"class and node", "", "Node/arm-1: " + tainted + ", AffinityClass/arm64: {spec: {tolerations: null}}", "", fails, `fix: as an admin, add a toleration for t:NoSchedule to spec.tolerations of class "arm64"`},
 		{"default of another platform", "", "Namespace/builds: {metadata: {annotations: {affinity.cozystack.io/default-class: arm64}}}", "", warns, "images may not run on its nodes with kubernetes.io/arch=arm64"},
 		{"untainted platform", "", "Node/arm-1: {spec: {taints: []}}", "", warns, "node arm-1 has kubernetes.io/arch=arm64 and no taint"},
 		{"deleted node", "", "Node/eu-1: {}", "--delete", fails, "add a node with"},

@@ -101,7 +101,7 @@ func TestImpact_PoolIsDeletedWithItsDaemonSet(t *testing.T) {
 		{"the snapshot lacks its Pods", []string{agent}, 0, goes},
 		{"one of its Pods is Pending", []string{agent, first, pending}, 0, goes},
 		{"the pool is cordoned", []string{agent, first, second, zonalNode("gone", "a", "unschedulable: true")}, 0, goes},
-		{"it names the class of the pool", []string{named, first, second, zonalClass("gone", "gone", "")}, 0, goes},
+		{"it names the class of the pool", []string{named, first, second, zonalClass("gone", "gone", "")}, 0, "Nothing gets worse for 1 workload"},
 		{"that class scales from zero", []string{named, first, second, zonalClass("gone", "gone", "scalesFromZero: true")}, 0, goes},
 		{"Karpenter owns the pool", []string{agent, first, second, nodePool}, 0, goes},
 		{"it never ran on the node that stays", []string{agent, first, second, tainted}, 0, goes},

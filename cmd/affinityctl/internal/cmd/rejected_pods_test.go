@@ -26,7 +26,7 @@ func TestRejectedPod_IsNotCalledPending(t *testing.T) {
 	}{
 		"a quota":                 {[]string{noPods}, "", "raise the quota"},
 		"a missing PriorityClass": {[]string{otherPriority}, "priorityClassName: high, ", createIt},
-		"a LimitRange":            {[]string{limitRange}, "", "meet the rule"},
+		"a LimitRange":            {[]string{limitRange}, "", "container a needs a cpu request and limit of at most 500m"},
 		"an empty pool that grows": {
 			[]string{otherPriority, shopWithDefault("new")}, "priorityClassName: high, ", createIt,
 		},

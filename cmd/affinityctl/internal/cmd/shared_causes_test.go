@@ -38,7 +38,7 @@ func TestReports_PrintSharedCauseOnceAndHideNoOther(t *testing.T) {
 	for _, command := range []string{"status", "audit", "workloads"} {
 		_, out, errs := clitest.Invoke(t, snapshot, command, "--snapshot", "-")
 		lines := strings.Split(out, "\n")
-		if len(lines) < 6 || !strings.Contains(strings.Join(lines[:6], "\n"), `"genral" not found`) {
+		if len(lines) < 3 || !strings.Contains(lines[2], "25 workloads would be denied") {
 			t.Fatalf("%s does not start with the main cause:\n%s%s", command, out, errs)
 		}
 

@@ -77,7 +77,7 @@ func TestStatus_ChoosesFix(t *testing.T) {
 			[]string{"PendingInClass AddNodes"}},
 		"the taint of an unhealthy node": {tainted("node.kubernetes.io/disk-pressure", web("a", "", "")), []string{"PendingInClass AddNodes"}},
 		"the taint of another team's nodes": {tainted("team", web("a", "", ""), clitest.Class("team", "nodeSelector: {zone: dc1}, exclusive: {taints: [{key: team, effect: NoSchedule}]}")),
-			[]string{"PendingInClass AddNodes"}},
+			[]string{"PendingInClass Correct"}},
 		"a selector against the default": {inject(ssdNode, web("a", "", onSSD)), []string{"PendingInClass RemoveConstraint"}},
 		"an edit that was tried":         {lacksToleration("a", ""), []string{"MayStayPending AddToleration by command"}},
 		"an edit or a grant":             {besideTeam(otherPod, web("a", "", toleratesTeam)), []string{"ClassReserved RemoveToleration by patch"}},

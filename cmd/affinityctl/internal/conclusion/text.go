@@ -151,10 +151,13 @@ func HeadlineSeverity(all []scan.Conclusion) output.Severity {
 // workload is not shown to run.
 func HeadlineWith(all, listed []scan.Conclusion, findings int) string {
 	counts, others := CountWorst(all, listed)
+	isDeniedByPolicy := func(c scan.Conclusion) bool {
+		return c.Result == diagnose.ResultDenied && c.Reason != diagnose.ReasonRejectedByAdmission
+	}
 	switch {
 	case Fails(all...):
 		return "Problems found: " + counts + Others(0, others+findings)
-	case slices.ContainsFunc(all, func(c scan.Conclusion) bool { return c.Result == diagnose.ResultDenied }): // it wants no Pods
+	case slices.ContainsFunc(all, isDeniedByPolicy): // it wants no Pods
 		return "No Pod is denied now, but " + counts + Others(0, others+findings)
 	case counts != "":
 		return "No Pod seems to be blocked by a class, but " + counts + Others(0, others+findings)

@@ -44,6 +44,14 @@ func (m Member) sharedWays() []fix.Fix {
 	})
 }
 
+// SharedSentence returns the sentence of way i as a group would share it, or "" if the member has fewer ways.
+func (m Member) SharedSentence(i int) string {
+	if ways := m.sharedWays(); i < len(ways) {
+		return ways[i].Sentence()
+	}
+	return ""
+}
+
 // DescribeWays words the Ways of a list of fixes.
 func DescribeWays(fixes []fix.Fix) []Way { return DescribeSharedWays([]Member{{Fixes: fixes}}) }
 
@@ -52,12 +60,7 @@ func DescribeWays(fixes []fix.Fix) []Way { return DescribeSharedWays([]Member{{F
 func DescribeSharedWays(members []Member) (ways []Way) {
 	listed := members[:min(len(members), MaxNamed)]
 	sentence := func(i int) func(Member) string {
-		return func(m Member) string {
-			if ways := m.sharedWays(); i < len(ways) {
-				return ways[i].Sentence()
-			}
-			return ""
-		}
+		return func(m Member) string { return m.SharedSentence(i) }
 	}
 
 	parts := GroupBy(listed, sentence(0))

@@ -83,7 +83,7 @@ func TestAudit_UnreadableValuesFrom(t *testing.T) {
 	cluster := clitest.Serve(t, "testdata/world/running.yaml")
 	cluster.Forbid("configmaps")
 	code, out, _ := clitest.Invoke(t, "", "audit", "--fail-on", "unknown", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-	if code != 1 || !strings.Contains(out, "note: cannot determine whether every release names a class: HelmRelease shop/web: ") {
+	if code != 1 || !strings.Contains(out, "note: cannot determine whether every release names a class: HelmRelease shop/web:") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }

@@ -93,7 +93,7 @@ func TestImpact_ShowsLossesOfIdleCluster(t *testing.T) {
 	for query, texts := range map[string][]string{
 		"what=label&of=eu-1&to=residency-": {"The change fails the check: 1 AffinityClass could not start new Pods", "keep the label residency=eu on node eu-1"},
 		// The class is then no longer the default of three namespaces.
-		"manifest=" + url.QueryEscape(withoutDefault): {"The change passes with warnings", "The same holds for Namespace preview-42, Namespace shop."},
+		"manifest=" + url.QueryEscape(withoutDefault): {"The change passes with warnings", "The same holds for Namespace preview-42, shop."},
 	} {
 		body := call(handler, http.MethodGet, "/impact?"+query, "", nil).Body.String()
 		for _, want := range append(texts, " after the change:") {

@@ -178,10 +178,13 @@ func CreateInChange(class string) fix.Fix {
 		Wording: fix.Wording{Remark: "if it reserves nodes, pass their taint too"}}
 }
 
-// LeaveDeletedClass returns the fix for a workload whose class the change deletes.
-func LeaveDeletedClass(class string) fix.Fix {
-	return fix.Fix{Kind: fix.ChooseClass, Actor: fix.User, LeavesClass: true, Text: "first name another class wherever " + class + " is named for it",
-		Wording: fix.Wording{Then: "delete the class last"}}
+// ForDeletedClass adapts the fixes for a missing class to a change that deletes it.
+func ForDeletedClass(fixes []fix.Fix) []fix.Fix {
+	fixes = without(fixes, fix.CreateClass)
+	for i := range fixes {
+		fixes[i].Then = "delete the class last"
+	}
+	return fixes
 }
 
 // SelectPlatform returns the fix for a workload that leaves its platform. Several commands print it, so it names no flag.

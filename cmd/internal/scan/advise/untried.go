@@ -308,6 +308,8 @@ func addDomain(f *diagnose.Fact, reason *placement.Reason) []fix.Fix {
 		return []fix.Fix{{Kind: fix.AddNodes, Actor: fix.Admin, Text: "give its nodes the label " + reason.Lacks}}
 	case f.Cause.Kind == restart.CauseSpread:
 		return []fix.Fix{addNode(f, "a node that it can use in each "+key)}
+	case f.Cause.Term == "":
+		return []fix.Fix{addNode(f, "a node that it can use in another "+key), relax}
 	}
 	return []fix.Fix{addNode(f, describeCount(f)+" with another "+key), relax}
 }

@@ -64,7 +64,7 @@ func (r *Differences) addFixes(in *Sides) {
 		}
 		switch class := cmp.Or(c.After.Class, c.Before.Class); {
 		case in.Before.Access.hasClass(class) && !in.After.Access.hasClass(class):
-			c.Fixes[0] = advise.LeaveDeletedClass(class)
+			c.Fixes = advise.ForDeletedClass(c.Fixes)
 		case c.After.Class != "":
 			c.Fixes[0] = advise.CreateInChange(class)
 		}

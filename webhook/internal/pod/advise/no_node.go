@@ -114,10 +114,12 @@ func noNodeWarnings(d *gather.Description) []string {
 
 // otherClassOr advises the classes that the Pod may use and that have a node for it. If there are none, it returns edit.
 func (a *adviser) otherClassOr(edit string) string {
-	_, compatible := a.otherClasses()
+	_, compatible := a.otherClasses() // it includes those that may get such a node
+	matcher := matcherFor(a.WithPod(a.unpinned, nil))
 	var names []string
 	for _, class := range compatible {
-		if !slices.Contains(a.Classes.Names, class.Name()) {
+		suits := func(node *corev1.Node) bool { return class.Has(node) && matcher.match(node) > lacksDevices }
+		if slices.ContainsFunc(a.nodes(), suits) && !slices.Contains(a.Classes.Names, class.Name()) {
 			names = append(names, class.Name())
 		}
 	}

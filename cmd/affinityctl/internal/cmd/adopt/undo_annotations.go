@@ -92,9 +92,6 @@ func findRemaining(ctx context.Context, src *source.Source, plans []*undoPlan) e
 func classRemovals(record *scan.WorkloadRecord) (fixes []fix.Fix) {
 	kind := schema.FromAPIVersionAndKind(record.Object.APIVersion, record.Object.Kind).GroupKind()
 	object := fix.Object{Group: kind.Group, Kind: kind.Kind, Namespace: record.Object.Namespace, Name: record.Object.Name}
-	newFix := func(format string) fix.Fix {
-		return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: fmt.Sprintf(format, object.Kind+" "+object.Name)}
-	}
 
 	// The workload can name a class in its own metadata, and in that of each Pod template.
 	inOwnMetadata := record.Owner != nil && record.Owner.Annotations[policy.ClassAnnotation] != ""
@@ -113,20 +110,26 @@ func classRemovals(record *scan.WorkloadRecord) (fixes []fix.Fix) {
 			continue
 		}
 		if namesClass {
-			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from the template of %s, which replaces its Pods"))
+			fixes = append(fixes, removeClass(object, "from the template of").WithRisk("this replaces its Pods"))
 		}
 		if request.Template.JobClass != "" {
-			fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from spec.jobTemplate.metadata of %s"))
+			fixes = append(fixes, removeClass(object, "from spec.jobTemplate.metadata of"))
 		}
 		if annotations[affinityclass.InjectedAnnotation] != "" {
-			fixes = append(fixes, newFix("the template of %s keeps its injected constraints; to drop them, replace it from a manifest that tolerates its nodes' taints"))
+			fixes = append(fixes, fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: "to drop the injected constraints, replace the template",
+				Wording: fix.Wording{Preposition: "of", Source: ", from a manifest that tolerates its nodes' taints"}})
 		}
 	}
 
 	if inOwnMetadata {
-		fixes = append(fixes, newFix("remove the annotation "+policy.ClassAnnotation+" from %s"))
+		fixes = append(fixes, removeClass(object, "from"))
 	}
 	return append(fixes, lowerOwnerRemovals(record, object)...)
+}
+
+// removeClass returns the fix that removes the class annotation. place precedes the name of the object.
+func removeClass(object fix.Object, place string) fix.Fix {
+	return fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: "remove the annotation " + policy.ClassAnnotation, Wording: fix.Wording{Preposition: place}}
 }
 
 // lowerOwnerRemovals returns a fix for each owner below the top-level one that supplies the class of some Pods.
@@ -142,8 +145,7 @@ func lowerOwnerRemovals(record *scan.WorkloadRecord, top fix.Object) (fixes []fi
 		object := fix.Object{Group: owner.Group, Kind: owner.Kind, Namespace: top.Namespace, Name: owner.Name}
 		if !listed[object] {
 			listed[object] = true
-			text := fmt.Sprintf("remove the annotation %s from %s %s", policy.ClassAnnotation, owner.Kind, owner.Name)
-			fixes = append(fixes, fix.Fix{Kind: fix.CorrectKey, Actor: fix.User, Object: object, Text: text})
+			fixes = append(fixes, removeClass(object, "from"))
 		}
 	}
 	return fixes
