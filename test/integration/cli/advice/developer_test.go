@@ -45,7 +45,7 @@ func pendingCases() []pendingCase {
 			fix: "create its PersistentVolumeClaim", follow: "echo '" + volumePart(1) + "' | " + applyCommand},
 		{name: "anti-affinity", apply: statefulSet(names("dc2"), apart), fix: "run fewer replicas", follow: "kubectl scale -n $NS statefulset app --replicas=1"},
 		{name: "missing-toleration", apply: "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: $NS}, spec: {nodeSelector: {pool: east}}}\n---\n" + statefulSet(names("$NS")),
-			fix: "add the toleration, or name another class", adminFix: "tolerat"},
+			fix: "add the toleration", adminFix: "tolerat"},
 		{name: "own-selector", apply: statefulSet(names("dc1"), onSSD), fix: "matches its nodeSelector", adminFix: "remove disk from its nodeSelector"},
 		{name: "volume-elsewhere", apply: volumeInDC2 + statefulSet(names("dc1"), mountsData), fix: "choose a class that includes the volume", adminFix: "(dc2)"},
 		{name: "device-elsewhere", apply: statefulSet(names("dc1"), wantsGPU), fix: "name a class that has such nodes", adminFix: "(gpu)"},

@@ -68,7 +68,7 @@ func (m *nodeMatcher) isBlockedBy(taint corev1.Taint) bool {
 }
 
 // noNodeWarnings warns if the Pod's classes have nodes, and none meets its selector, affinity, devices and
-// tolerations. It looks only at the nodes of those classes, so a tenant learns nothing about the nodes of others.
+// tolerations. It looks only at classes that the namespace may use, so a tenant learns nothing about the nodes of others.
 func noNodeWarnings(d *gather.Description) []string {
 	// Nobody reads the warnings that a controller gets, and its Pods are most of the requests.
 	isFromController := d.Kind == gather.MutatedPod && d.Controller() != nil && !d.DryRun
