@@ -1,10 +1,12 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/cozystack/affinityclass/cmd/internal/scan/admit"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/evaluate"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -18,27 +20,34 @@ type ClassUser struct {
 	Pods   int              `json:"pods"` // its unfinished Pods that have the class
 }
 
-// ClassUsage returns the users of each class in the governed namespaces, the Pods that only prefer each class, and the
-// number of workloads whose classes could not be determined. It runs only the admit stage of a scan, and fails only if
-// ctx ends.
-func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *evaluate.Evaluator) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int, err error) {
+// ClassUsage describes how the governed namespaces use each class.
+type ClassUsage struct {
+	Users     map[string][]ClassUser       // by class
+	Preferred map[string]*PreferredDefault // the Pods that only prefer each class
+	Unknown   int                          // the workloads whose classes could not be determined
+
+	cluster   *inventory.Cluster
+	workloads []*admit.Workload
+}
+
+// ClassUsage runs only the admit stage of a scan, and fails only if ctx ends.
+func (sc *Scanner) ClassUsage(ctx context.Context, evaluator *evaluate.Evaluator) (*ClassUsage, error) {
 	admitted, err := admit.Run(ctx, evaluator.WithScenario(sc.scenario(evaluator)), sc.inventory)
 	if err != nil {
-		return nil, nil, 0, err
+		return nil, err
 	}
-	users, preferred, unknown = countClassUsage(admitted, "")
-	return users, preferred, unknown, nil
+	return countClassUsage(admitted, ""), nil
 }
 
 // ClassUsage is like the method of the Scanner, for a scan that has already run. It covers one namespace, or with "" all.
-func (s *Scan) ClassUsage(namespace string) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int) {
+func (s *Scan) ClassUsage(namespace string) *ClassUsage {
 	return countClassUsage(s.admitted, namespace)
 }
 
-func countClassUsage(admitted *admit.Admission, namespace string) (users map[string][]ClassUser, preferred map[string]*PreferredDefault, unknown int) {
+func countClassUsage(admitted *admit.Admission, namespace string) *ClassUsage {
 	isCovered := func(o inventory.Object) bool { return namespace == "" || o.Namespace == namespace }
 
-	users = map[string][]ClassUser{}
+	usage := &ClassUsage{Users: map[string][]ClassUser{}, Preferred: map[string]*PreferredDefault{}, cluster: admitted.Cluster}
 	for _, w := range admitted.Workloads {
 		// Skip a workload only if its namespace is known to be ungoverned. One whose Namespace was not read counts.
 		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
@@ -46,22 +55,34 @@ func countClassUsage(admitted *admit.Admission, namespace string) (users map[str
 			continue
 		}
 
+		usage.workloads = append(usage.workloads, w)
 		pods := countPodsByClass(w)
 		for _, class := range w.Classes {
-			users[class] = append(users[class], ClassUser{Object: w.Object, Pods: pods[class]})
+			usage.Users[class] = append(usage.Users[class], ClassUser{Object: w.Object, Pods: pods[class]})
 		}
 		if slices.ContainsFunc(w.Items, hasUnknownClass) {
-			unknown++
+			usage.Unknown++
 		}
 	}
 
-	preferred = map[string]*PreferredDefault{}
 	for _, it := range admitted.Items {
 		if counts := countPreferredDefault(admitted.Cluster, it); counts != nil && it.IsPod() && isCovered(it.Object) {
-			preferred[counts.Class] = preferred[counts.Class].plus(counts)
+			usage.Preferred[counts.Class] = usage.Preferred[counts.Class].plus(counts)
 		}
 	}
-	return users, preferred, unknown
+	return usage
+}
+
+// ByHand returns the workloads that select the nodes of a class by hand, sorted by namespace and name. It is never nil.
+func (u *ClassUsage) ByHand(class string) []advise.ByHand {
+	found := []advise.ByHand{}
+	for _, w := range u.workloads {
+		found = append(found, slices.DeleteFunc(advise.FindByHand(u.cluster, w), func(h advise.ByHand) bool { return h.Class != class })...)
+	}
+	slices.SortStableFunc(found, func(a, b advise.ByHand) int {
+		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	})
+	return found
 }
 
 func countPodsByClass(w *admit.Workload) map[string]int {

@@ -74,6 +74,8 @@ type WorkloadRecord struct {
 	// the findings from the workload's verdicts, such as a denial. The most severe finding is first. Reports take the
 	// reason and the severity from here.
 	Findings []*Problem
+	// Conversions has the classes whose nodes it selects by hand. It is set only if Scanner.Explains selects the workload.
+	Conversions []advise.Conversion
 
 	workload *admit.Workload
 	advice   *advise.Explanations

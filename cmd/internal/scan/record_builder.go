@@ -41,6 +41,9 @@ func newScan(results *stageResults) *Scan {
 		for _, f := range results.advice.ByWorkload[w] {
 			record.Problems = append(record.Problems, problems[f])
 		}
+		if results.diagnosis.IsExplained(w) {
+			record.Conversions = advise.Convert(results.diagnosis, results.trials, w)
+		}
 		records[w] = record
 		s.Workloads = append(s.Workloads, record)
 	}

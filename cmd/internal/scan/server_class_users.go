@@ -45,15 +45,15 @@ func (r *ServerScanner) CountClassUsers(ctx context.Context, class string) (work
 		return 0, 0, err
 	}
 
-	users, _, unknown, err := scanner.ClassUsage(ctx, evaluator)
+	usage, err := scanner.ClassUsage(ctx, evaluator)
 	if err != nil {
 		return 0, 0, err
 	}
-	for _, user := range users[class] {
+	for _, user := range usage.Users[class] {
 		pods += user.Pods
 	}
-	if unknown > 0 {
-		err = fmt.Errorf("the classes of %d workloads could not be determined", unknown)
+	if usage.Unknown > 0 {
+		err = fmt.Errorf("the classes of %d workloads could not be determined", usage.Unknown)
 	}
-	return len(users[class]), pods, err
+	return len(usage.Users[class]), pods, err
 }

@@ -54,6 +54,12 @@ func (t trials) TryEdited(source *admit.Item, pod *corev1.Pod) (restart.Phase, n
 	return result.phase, result.limit
 }
 
+// ReviewEdited implements advise.Reviewer.
+func (t trials) ReviewEdited(source *admit.Item, pod *corev1.Pod) *admit.Item {
+	edited, _ := admit.Edited(t.ctx, t.evaluator, t.Admitted, source, pod) // zero after a violation
+	return edited.Source
+}
+
 // FitTogether reports whether the edited workloads would all be admitted, and could restart without competing with
 // another workload for nodes.
 func (t trials) FitTogether(edits []advise.Edit) bool {

@@ -41,8 +41,8 @@ type Class struct {
 	Exclusive  *v1alpha1.Exclusive                  `json:"exclusive,omitempty"`
 	Preferred  []v1alpha1.PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
 	Spread     []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
-	// Tolerations are those that the class adds to its Pods, for the web UI's sample Pod spec.
-	Tolerations []v1alpha1.Toleration `json:"-"`
+	// Tolerations are those that the class adds to its Pods, including those of its reserved taints.
+	Tolerations []v1alpha1.Toleration `json:"tolerations,omitempty"`
 	// Unusable holds those of Nodes that take no new Pod of the class, and so add nothing to its capacity.
 	Unusable map[string]bool `json:"-"`
 	// Usage is omitted if the Pods could not be read, and in the report of affinityctl status.

@@ -7,6 +7,7 @@
 //	untried.go                the fixes that follow from a cause alone, such as a node
 //	verdicts.go               the fixes of the server's verdict, completed with what a scan knows
 //	change.go                 the fixes for what only a comparison of two scans shows
+//	conversion.go             the edit that replaces hand-written constraints with a class; by_hand.go finds them
 //	offer.go                  sorts fixes, tries the first, and alone decides which patches and commands are printed
 //
 // docs/reference/messages.md#fixes says how fixes are ordered, and when a fix has a command.

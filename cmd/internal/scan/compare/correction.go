@@ -77,6 +77,7 @@ func (r *Differences) addFixes(in *Sides) {
 			continue
 		}
 
+		d.offerConversion()
 		d.keepLosses()
 		if found.IsEmpty() { // a line that a rival loses may be what sends it to these nodes
 			for _, rival := range h.rivals {

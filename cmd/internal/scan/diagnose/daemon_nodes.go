@@ -33,7 +33,7 @@ func checkDaemonNodes(d *Diagnosis, w *admit.Workload) {
 	pod := result.Failure.Pod
 	awaitsNodes := len(f.Remedy.Taints) == 0 && (needsAbsentPlatform(d, pod) || suitsEmptyPool(d, pod))
 	isExpected := awaitsNodes || d.Cluster.IsExcluded(w.Object.Namespace)
-	if !isExpected || d.isExplained(w) {
+	if !isExpected || d.IsExplained(w) {
 		d.add(f)
 	}
 }

@@ -20,7 +20,7 @@ func checkNextRollout(d *Diagnosis, w *admit.Workload) {
 		return result.Phase != restart.Running || !staysInPlace
 	}
 	runs := w.RollsOut() && w.HasPods() && w.Pending == 0
-	if !runs || slices.ContainsFunc(w.Items, hasOwnResult) || !d.isExplained(w) {
+	if !runs || slices.ContainsFunc(w.Items, hasOwnResult) || !d.IsExplained(w) {
 		return
 	}
 
@@ -44,6 +44,7 @@ func checkNextRollout(d *Diagnosis, w *admit.Workload) {
 	}
 }
 
-func (d *Diagnosis) isExplained(w *admit.Workload) bool {
+// IsExplained reports whether the user has asked about a workload, and its Owner was read.
+func (d *Diagnosis) IsExplained(w *admit.Workload) bool {
 	return d.Explains != nil && w.Owner != nil && d.Explains(w.Owner)
 }

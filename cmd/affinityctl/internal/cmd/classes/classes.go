@@ -40,9 +40,10 @@ func listClasses(ctx context.Context, src *source.Source, o loadOptions) (*Repor
 	report := &Report{Classes: describe.Classes(read), Unread: seen.unreadKinds(), Notes: seen.notes, seen: seen}
 	// There is no inventory of workloads if the user may not read them.
 	if inventory != nil && !inventory.PodsUnread() {
-		if err := addUsage(ctx, src, inventory, report.Classes); err != nil {
+		if report.usage, err = readUsage(ctx, src, inventory); err != nil {
 			return nil, nil, exit.Unavailable(err)
 		}
+		addUsage(report.Classes, report.usage, len(inventory.Notes()) > 0)
 	}
 	if seen.namespace != "" {
 		report.Namespace = new(describe.NewNamespace(read, seen.namespace))
@@ -69,10 +70,14 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 	if at < 0 {
 		return nil, source.NotFound("AffinityClass "+name, "AffinityClass %q not found%s", name, output.DidYouMeanClass(name, output.MapSlice(all.Classes, func(c describe.Class) string { return c.Name })))
 	}
-	return &Detail{
+	detail := &Detail{
 		Class: all.Classes[at], Occupancy: occupancyOf(read, &all.Classes[at]), UsableBy: namespacesThatMayUse(read, all, &all.Classes[at]),
 		Unread: all.Unread, Notes: all.Notes, namespace: all.Namespace, seen: all.seen,
-	}, nil
+	}
+	if all.usage != nil {
+		detail.ByHand = all.usage.ByHand(name)
+	}
+	return detail, nil
 }
 
 // namespacesThatMayUse returns the value of Detail.UsableBy.
@@ -92,33 +97,27 @@ func namespacesThatMayUse(read *state.State, all *Report, class *describe.Class)
 	return names
 }
 
-// addUsage sets the Usage of each class.
-func addUsage(ctx context.Context, src *source.Source, inventory *source.Inventory, found []describe.Class) error {
-	var (
-		users        map[string][]scan.ClassUser
-		preferred    map[string]*scan.PreferredDefault
-		undetermined int
-		err          error
-	)
+func readUsage(ctx context.Context, src *source.Source, inventory *source.Inventory) (*scan.ClassUsage, error) {
 	if all := src.CachedScanIncluding(inventory.Selected()); all != nil {
-		users, preferred, undetermined = all.Scan.ClassUsage(inventory.Selected())
-	} else if users, preferred, undetermined, err = inventory.ClassUsage(ctx, inventory.Evaluator); err != nil {
-		return err
+		return all.Scan.ClassUsage(inventory.Selected()), nil
 	}
+	return inventory.ClassUsage(ctx, inventory.Evaluator)
+}
 
-	incomplete := undetermined > 0 || len(inventory.Notes()) > 0
+// addUsage sets the Usage of each class. hasGaps is true if some workloads could not be read.
+func addUsage(found []describe.Class, all *scan.ClassUsage, hasGaps bool) {
+	incomplete := all.Unknown > 0 || hasGaps
 	for i := range found {
-		usage := &describe.Usage{Workloads: append([]scan.ClassUser{}, users[found[i].Name]...), Incomplete: incomplete}
+		usage := &describe.Usage{Workloads: append([]scan.ClassUser{}, all.Users[found[i].Name]...), Incomplete: incomplete}
 		slices.SortStableFunc(usage.Workloads, func(a, b scan.ClassUser) int {
 			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
 		})
 		for _, user := range usage.Workloads {
 			usage.Pods += user.Pods
 		}
-		usage.PreferredDefault = preferred[found[i].Name]
+		usage.PreferredDefault = all.Preferred[found[i].Name]
 		found[i].Usage = usage
 	}
-	return nil
 }
 
 // describeForNamespace sets the NamespaceView of each class, and removes the releases of other namespaces.

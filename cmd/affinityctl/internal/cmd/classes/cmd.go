@@ -27,7 +27,7 @@ func New() *cobra.Command {
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and workloads",
 		Long: `Show each AffinityClass with its nodes and what uses it. With NAME, also show the Pods and
-requests on its nodes, by namespace.
+requests on its nodes, by namespace, and the workloads that select those nodes by hand.
 
 With -n, show which classes that namespace may use, and its default. This needs only the
 permissions of a user of that namespace.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/advise"
 )
 
 // Report lists the AffinityClasses.
@@ -17,11 +19,15 @@ type Report struct {
 	Unread []string `json:"unread,omitempty"`
 	Notes  []string `json:"notes,omitempty"` // data that could not be read
 	seen   coverage
+	usage  *scan.ClassUsage // nil if the workloads could not be read
 }
 
 // Detail describes one AffinityClass.
 type Detail struct {
 	describe.Class
+	// ByHand lists the workloads of governed namespaces that select its nodes with constraints of their own, and so would
+	// not follow an edit of the class. It is omitted if the workloads could not be read.
+	ByHand []advise.ByHand `json:"byHand,omitzero"`
 	// Occupancy is omitted unless the nodes and the Pods of all namespaces could be read.
 	Occupancy *Occupancy `json:"occupancy,omitempty"`
 	// UsableBy lists the namespaces that may use a reserved class, for the web UI. It is nil for another class, and

@@ -72,6 +72,7 @@ func newOutage(cause string) *advise.Advice {
 
 // withholdFixes removes the fixes for workloads, and the messages that repeat them. Call it when the report is complete.
 func (r *Report) withholdFixes() {
+	r.ByHand = nil
 	for i := range r.Conclusions {
 		r.Conclusions[i].Fixes = nil
 	}

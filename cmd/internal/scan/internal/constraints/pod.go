@@ -38,13 +38,7 @@ func Equivalent(a, b *corev1.Pod) bool {
 
 	// implies reports whether every node that matches the shared nodeSelector and inner provably matches outer too.
 	implies := func(inner, outer *corev1.NodeSelector) bool {
-		// Compiling the outer set has no work limit, and a tenant can write it.
-		const maxBytes = 64 << 10
-		if outer.Size() > maxBytes {
-			return false
-		}
-		innerNodes, outerNodes := nodeset.Of(first.Selector, inner), nodeset.Of(nil, outer)
-		return nodeset.Subset(innerNodes, outerNodes) == nodeset.Inside{}
+		return isWithin(nodeset.Of(first.Selector, inner), nil, outer)
 	}
 	x, y := RequiredNodeAffinity(&a.Spec), RequiredNodeAffinity(&b.Spec)
 	return equality.Semantic.DeepEqual(x, y) || (implies(x, y) && implies(y, x))
