@@ -254,6 +254,12 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "flagger.app"
+    resources:
+      - canaries
+    verbs:
+      - get
+  - apiGroups:
       - "flink.apache.org"
     resources:
       - flinkbluegreendeployments
