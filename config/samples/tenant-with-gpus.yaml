@@ -32,7 +32,7 @@ spec:
   nodeSelector:
     node.kubernetes.io/gpu: "true"
   exclusive:
-    # You must put these taints on the nodes yourself. Use one that no other pool has, and not nvidia.com/gpu.
+    # The nodes must have these taints. If other teams' Pods tolerate one, each node needs its label when it joins.
     taints:
       - {key: gpu, effect: NoSchedule}
     namespaces: [ml, research]

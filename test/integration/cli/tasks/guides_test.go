@@ -37,11 +37,13 @@ func TestGuides_WorkOnControlPlane(t *testing.T) {
 
 	t.Run("developers", func(t *testing.T) { followDevelopersGuide(admin.in(t)) })
 	t.Run("plain-helm", func(t *testing.T) { followPlainHelm(admin.in(t)) })
-	for _, name := range []string{"auditors", "migrate", "replace-class"} {
+	// TestGuides_StartFromSelectors follows the first section of migrate.md.
+	for _, start := range [][2]string{{"auditors", "## "}, {"migrate", "## Move from PodNodeSelector"}, {"replace-class", "## "}} {
+		name, heading := start[0], start[1]
 		t.Run(name, func(t *testing.T) {
 			page := "docs/guides/" + name + ".md"
 			setUpExample(admin.in(t), name)
-			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, "## ")) })
+			admin.in(t).keepingPodSecurity(func() { admin.in(t).follow(textFrom(t, page, heading)) })
 		})
 	}
 	t.Run("policy-in-git", func(t *testing.T) {
