@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 	"github.com/cozystack/affinityclass/cmd/internal/scan/podrequest"
 	"github.com/cozystack/affinityclass/webhook/fix/classref"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file finds the workloads that select the nodes of a class by hand, and so would not follow an edit of that class.
@@ -50,12 +51,13 @@ func isDelivered(w *admit.Workload) bool {
 	return w.Release != nil && policy.DeliveredClass(w.Release) != ""
 }
 
-// sourcesOf returns the template of a built-in workload. For any other, it returns its templates and one Pod of each kind.
+// sourcesOf returns the template of a built-in workload. For any other, it returns the Pods that differ, and then the
+// templates, which have only node constraints.
 func sourcesOf(w *admit.Workload) []*admit.Item {
 	if template := w.Template(); template != nil {
 		return []*admit.Item{template}
 	}
-	return slices.CompactFunc(slices.Clone(w.Items), func(a, b *admit.Item) bool { return a.Review == b.Review })
+	return slices.CompactFunc(slices.Concat(w.Pods(), w.Templates()), func(a, b *admit.Item) bool { return a.Review == b.Review })
 }
 
 // writtenPod is like ownPod, but also lacks what other admission plugins add to the Pods of a template.
@@ -72,7 +74,9 @@ func namesClass(source *admit.Item) bool {
 func classesSelectedBy(c *inventory.Cluster, source *admit.Item) []*affinityclass.Class {
 	written := source.PlacementSpec()
 	selectsNodes := len(written.NodeSelector) > 0 || written.RequiredNodeAffinity() != nil
-	if !selectsNodes || !source.Governed || source.IsFinished() || source.IsStatic() {
+	// The server sees no Pod of a node agent, but injects a class into its template.
+	mayGetClass := source.Governed || source.Review.Verdict.Reason == review.NodeAgent && c.IsGoverned(source.Object.Namespace)
+	if !selectsNodes || !mayGetClass || source.IsFinished() || source.IsStatic() {
 		return nil
 	}
 

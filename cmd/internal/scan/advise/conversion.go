@@ -83,6 +83,8 @@ func findObstacle(c *inventory.Cluster, reviewer Reviewer, h ByHand) string {
 		return "the server injects nothing into an exempt Pod"
 	case diagnose.QueueOf(w) != "":
 		return "Kueue may have written its constraints"
+	case w.Template() == nil && !w.HasPods():
+		return "it has no Pod that shows its tolerations"
 	case w.Template() == nil && slices.ContainsFunc(w.Items, (*admit.Item).IsDaemonPod):
 		return "the class of an operator's resource may not reach its DaemonSet"
 	}
@@ -95,7 +97,12 @@ func findObstacle(c *inventory.Cluster, reviewer Reviewer, h ByHand) string {
 		case edited == nil:
 			return "some of its Pods would violate the policy with only that class"
 		}
-		if difference := describeDifference(injectedSpec(source), injectedSpec(edited)); difference != "" {
+
+		before, after := injectedSpec(source), injectedSpec(edited)
+		if !source.HasFullSpec() { // its Pods show the other fields
+			after.Tolerations, after.TopologySpreadConstraints = before.Tolerations, before.TopologySpreadConstraints
+		}
+		if difference := describeDifference(before, after); difference != "" {
 			return "with only that class it would " + difference
 		}
 	}
@@ -198,10 +205,6 @@ func (c *ForChange) OnEditedClass(old, edited *affinityclass.Class) []fix.Fix {
 			continue
 		}
 
-		// The template of an operator's resource lacks the fields that a trial needs, so one of its Pods has to do.
-		if !source.HasFullSpec() && w.HasPods() {
-			continue
-		}
 		if source.HasFullSpec() && a.tryEdit(source, convertedPod(source, old)) == restart.Pending {
 			return nil
 		}

@@ -66,6 +66,8 @@ worker POOL pool=POOL dedicated=POOL spot=
 		admin.succeed(awaitRollouts)
 	}
 
+	convertNodeAgents(admin, convert)
+
 	// 2. A workload that only names the class blocks its edit, and the first fix converts it.
 	const edit = `kubectl patch affinityclass web --type=merge -p '{"spec":{"nodeSelector":{"pool":"large"},"tolerations":[{"key":"dedicated","value":"large","effect":"NoSchedule"}]}}'`
 	const check = edit + " --dry-run=client -o yaml | affinityctl impact -f -"
@@ -87,4 +89,23 @@ worker POOL pool=POOL dedicated=POOL spot=
 	expectPods("large", "pool=POOL ")
 	admin.await("kubectl get nodes -l pool=web -o yaml | affinityctl impact --delete -f -")
 	admin.await("affinityctl status")
+}
+
+// convertNodeAgents runs the guide's commands for two node agents, whose Pods the server does not see. One names the class
+// already. Both tolerate every taint, so one that lost its selector would gain a node.
+func convertNodeAgents(admin clusterShell, commands string) {
+	for name, annotations := range map[string]string{"unnamed": "", "named": "affinity.cozystack.io/class: web"} {
+		admin.succeed(`echo '{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: ` + name + `, annotations: {` + annotations + `}},
+			spec: {selector: {matchLabels: {agent: ` + name + `}}, template: {metadata: {labels: {agent: ` + name + `}},
+			spec: {hostNetwork: true, nodeSelector: {pool: web}, tolerations: [{operator: Exists}], containers: [{name: c, image: nginx}]}}}}' |
+			kubectl apply -n store -f -`)
+		awaitRollout := "kubectl rollout status daemonset " + name + " -n store"
+		admin.succeed(awaitRollout)
+		admin.follow(strings.Replace(commands, "workload=deployment/front", "workload=daemonset/"+name, 1))
+		admin.succeed(awaitRollout)
+
+		admin.expect("kubectl get pods -n store -l agent="+name+" -o custom-columns=NODE:.spec.nodeName --no-headers | sort | xargs", "web-1 web-2\n")
+		admin.expect("affinityctl why daemonset/"+name+" -n store -o json | jq .byHand", "null\n")
+		admin.succeed("kubectl delete daemonset " + name + " -n store --cascade=foreground")
+	}
 }
