@@ -21,7 +21,8 @@ import (
 //   - If a class that the namespace may use can take a Pending Pod, the grant of a reserved pool is offered only if the
 //     workload runs there, or has lost that pool's toleration.
 //   - If reserved pools share a taint, a denial names the pool that the Pod selects, or else one whose nodes suit it.
-//   - No patch removes a constraint that names an architecture, operating system or device.
+//   - No patch removes a constraint that names an architecture or operating system. One that names a device is removed only
+//     if the workload's class supplies it.
 //   - A node in the zone of a volume is advised only if the class and the Pod allow that zone. A local volume does not count.
 //   - A first fix does not taint all the nodes that another class can use.
 //   - For a node agent or a pinned helper without a class, the first fix is to check whether it needs those nodes, and the
