@@ -109,7 +109,7 @@ const (
 		`and none of the 2 node(s) that it can use runs such a Pod; `
 	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: it must not have a neighbour with the tag batch (require_without_tag), ` +
 		`and each of the 1 node(s) that it can use runs such a Pod; `
-	later         = "try again when the namespace's scheduled Pods have changed"
+	later         = "start or move the Pods that have those tags, or correct the tags, and try again"
 	templateError = "Pod shop/web-7c-* (Postgres web): the nodes and Pods needed to check its binary affinity "
 )
 
@@ -290,7 +290,7 @@ func TestNeighbours_WarnOption(t *testing.T) {
 // When the last gate is removed, the terms from the Pod's creation count, not its current
 // annotation.
 func TestNeighbours_CheckedOnGateRemoval(t *testing.T) {
-	const kept = "try again when the namespace's scheduled Pods have changed"
+	const kept = "start or move the Pods that have those tags, or correct the tags, and try again"
 	tests := []struct {
 		name, created, annotation string // "-" removes it
 		want                      review.Reason

@@ -55,6 +55,14 @@ func OfLostDelivery(class string) Advice {
 		correct(fmt.Sprintf("keep the delivery of the release, or first give the DaemonSet the annotation %s=%s in its chart", policy.ClassAnnotation, class)))
 }
 
+// OfLostInjection explains a DaemonSet whose next rollout takes the injected constraints of its class out of its template.
+func OfLostInjection(class string, gained int) Advice {
+	return newAdvice(
+		fmt.Sprintf("its next rollout removes the injected constraints of class %s, so it gains %d node(s) on which its Pods would violate the class", class, gained),
+		// A copy of the nodeSelector would still count as injected.
+		correct("first select the nodes of class "+class+" with node affinity in its template, and copy the tolerations of the class"))
+}
+
 // OfNewDelivery explains a DaemonSet that selects a number of nodes outside the class which its chart would get.
 func OfNewDelivery(class string, outside int) Advice {
 	return newAdvice(

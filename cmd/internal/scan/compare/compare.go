@@ -65,7 +65,7 @@ func (r *Differences) compareSubject(in *Sides, s *inventory.Subject) {
 
 	// Add what only the two sides together show. It does not depend on the account.
 	lost := findLostNode(s, was[0], is[0])
-	doubt := cmp.Or(findDriverRisk(in, s, was[0], is[0]), findChangedDelivery(was[0], is[0]))
+	doubt := cmp.Or(findDriverRisk(in, s, was[0], is[0]), findChangedDelivery(was[0], is[0]), findLostInjection(was[0], is[0]))
 	var after []Assessment
 	for _, assessment := range is {
 		after = append(after, assessment.withLostNode(lost).withDoubt(doubt))

@@ -96,6 +96,16 @@ func findChangedDelivery(before, after Assessment) *doubt {
 	return nil
 }
 
+// findLostInjection returns a doubt if a DaemonSet keeps its class, but its next rollout would spread it beyond that class
+// because injection is off. The verdict is about the stored template, and so does not show that. Otherwise it returns nil.
+func findLostInjection(before, after Assessment) *doubt {
+	was, is := before.details().daemonNodes, after.details().daemonNodes
+	if was == nil || is == nil || after.Class == "" || !before.Injected || after.Injected || is.Gained <= was.Gained {
+		return nil
+	}
+	return &doubt{advise.OfLostInjection(after.Class, is.Gained), doubtedPod{class: after.Class}}
+}
+
 // adviseOnReservations returns the advice for each DaemonSet of a workload whose template does not exclude
 // reserved nodes that are yet to join the cluster.
 func adviseOnReservations(w *admit.Workload, adviser *advise.ForChange) map[*admit.DaemonNodes]*advise.Advice {

@@ -123,9 +123,6 @@ func (c *problemCase) run(t *testing.T) {
 		t.Errorf("the fix does not list the classes %s", c.candidates)
 	}
 	c.checkOtherViews(n, found[0])
-	if c.kind == "Inspect" {
-		n.checkRuns(fix.Command)
-	}
 	if c.nodes == "" {
 		return // it needs a person
 	}

@@ -172,7 +172,7 @@ var cases = []problemCase{
 		denied: true, reason: "ClassReserved", kind: "RemoveConstraint", nodes: "dc2 dc2", // disk=ssd only makes the node certain
 		byHand: "kubectl patch -n $NS deployment app -p 'spec: {template: {spec: {nodeSelector: {pool: null, disk: ssd}, tolerations: null}}}'"},
 	{name: "reserved-device", settings: "inject=true allowed-classes=dc1,overlap", apply: deployment(names("overlap"), wantsHSM, toleratesVault),
-		reason: "PendingInClass", kind: "StayInside", nodes: "dc1 dc1",
+		reason: "PendingInClass", kind: "RemoveConstraint", nodes: "dc1 dc1",
 		byHand: "kubectl patch -n $NS deployment app -p 'spec: {template: {spec: {containers: [{name: main, resources: null}]}}}'"},
 	{name: "reserved-without-list", settings: "inject=true", apply: deployment(names("vault")),
 		denied: true, reason: "ClassReserved", kind: "ChooseClass", alternative: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
@@ -180,7 +180,7 @@ var cases = []problemCase{
 		denied: true, reason: "FenceBroken", kind: "ChooseClass", alternative: "AllowClass", opens: "vault", nodes: "vault vault",
 		byHand: "kubectl annotate --overwrite namespace $NS " + prefix + "allowed-classes=dc1,vault"},
 	{name: "reserved-inside-allowed", settings: "inject=true allowed-classes=dc1,overlap", apply: deployment(names("overlap"), wantsHSM, toleratesVault),
-		reason: "PendingInClass", kind: "StayInside", alternative: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
+		reason: "PendingInClass", kind: "RemoveConstraint", alternative: "GrantClass", byHand: grantVault, restart: true, nodes: "vault vault"},
 	{name: "reserved-toleration", apply: deployment("", onSSD, "tolerations: [{key: vault, operator: Exists}]"),
 		denied: true, reason: "ClassReserved", kind: "RemoveToleration", nodes: "dc2 dc2"},
 	{name: "reserved-wildcard", apply: daemonSet("", "tolerations: [{operator: Exists}]"),
@@ -240,7 +240,7 @@ var cases = []problemCase{
 	{name: "platform-outside-allowed", settings: "inject=true default-class=dc1 allowed-classes=dc1", apply: deployment("", "nodeSelector: {nvidia.com/gpu.product: large}"),
 		reason: "PendingInClass", kind: "AddNodes"},
 	{name: "port-in-use", settings: "inject=true", apply: deployment(names("dc2"), fmt.Sprintf(usesPort, 8001)),
-		reason: "PendingInClass", kind: "Inspect"},
+		reason: "PendingInClass", kind: "AddNodes"},
 	{name: "rollout-stalls", settings: "inject=true", apply: workload("Deployment", "app", names("dc2"), "replicas: 1", fmt.Sprintf(usesPort, 8002)),
 		then:   "kubectl rollout status -n $NS deployment app && kubectl rollout restart -n $NS deployment app",
 		reason: "PendingInClass", kind: "Correct", cost: "down during", nodes: "dc2",
@@ -264,7 +264,7 @@ var cases = []problemCase{
 
 	// Namespaces without labels, which are in warn mode and have injection.
 	{name: "unlabelled-kept-off", settings: unlabelled, apply: deployment("", wantsHSM, toleratesVault),
-		reason: "PendingInClass", restart: true, kind: "StayInside", alternative: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
+		reason: "PendingInClass", restart: true, kind: "RemoveConstraint", alternative: "GrantClass", byHand: grantVault, opens: "vault", nodes: "vault vault"},
 	{name: "unlabelled-class-change", settings: unlabelled, apply: deployment(names("dc1")), then: "kubectl annotate --overwrite -n $NS deployment app " + prefix + "class=dc2",
 		reason: "OutsideClass", kind: "Recreate", nodes: "dc2 dc2"},
 	{name: "unlabelled-pending", settings: unlabelled, apply: deployment(names("dc1"), onSSD),

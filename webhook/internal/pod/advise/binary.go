@@ -84,7 +84,7 @@ func describeUnmet(d *gather.Description, unmet *decide.UnmetRequirement) *verdi
 		denied.Fixes = verdict.ByUser(firstOfGroupAdvice)
 	default:
 		denied.Problem = binaryaffinity.Stage + ": " + describeNeighbours(d.RequiredTags(), unmet.Neighbours)
-		denied.Fixes = []fix.Fix{{Kind: fix.Retry, Actor: fix.User, Text: "try again when the namespace's scheduled Pods have changed"}}
+		denied.Fixes = []fix.Fix{{Kind: fix.Retry, Actor: fix.User, Text: "start or move the Pods that have those tags, or correct the tags, and try again"}}
 	}
 	return denied
 }
