@@ -132,6 +132,8 @@ func codeOf(f fix.Fix, isAlone bool) Detail {
 		return Detail{Label: "patch", Text: f.Patch, Patches: f.Object.Kind + " " + f.Object.Name}
 	case f.Patch != "":
 		return Detail{Label: "patch", Text: f.Patch, Patches: "each"}
+	case strings.Contains(f.Manifest, `\n`): // in YAML, the text after that newline would start a line of the report
+		return Detail{Text: f.Manifest}
 	case f.Manifest != "":
 		manifest, _ := yaml.JSONToYAML([]byte(f.Manifest)) // a scan has encoded it
 		return Detail{Text: string(manifest)}

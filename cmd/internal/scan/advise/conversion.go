@@ -51,14 +51,9 @@ func Convert(d *diagnose.Diagnosis, reviewer Reviewer, w *admit.Workload) (all [
 	found := FindByHand(d.Cluster, w)
 	for _, h := range found {
 		c := Conversion{ByHand: h}
-		c.Problem = fmt.Sprintf("it selects nodes of class %q without naming it", h.Class)
-		if h.NamesClass {
-			c.Problem = fmt.Sprintf("it repeats constraints of its class %q", h.Class)
-		}
-
-		if obstacle := findObstacle(d.Cluster, reviewer, h); obstacle != "" {
-			c.Problem += "; leave it as it is for now, because " + obstacle
-		} else {
+		obstacle := findObstacle(d.Cluster, reviewer, h)
+		c.Problem = describeByHand(h, obstacle)
+		if obstacle == "" {
 			edit := conversionFix(targetOf(d.Cluster, h.source), h.source, h.class)
 			if len(found) > 1 && !h.NamesClass { // a class stands for more than its nodes show
 				edit = edit.If(fmt.Sprintf("if it should follow class %q", h.Class))
@@ -71,6 +66,18 @@ func Convert(d *diagnose.Diagnosis, reviewer Reviewer, w *admit.Workload) (all [
 		all = append(all, c)
 	}
 	return all
+}
+
+// describeByHand says what a workload writes by hand. obstacle is a result of findObstacle.
+func describeByHand(h ByHand, obstacle string) string {
+	problem := fmt.Sprintf("it selects nodes of class %q without naming it", h.Class)
+	if h.NamesClass {
+		problem = fmt.Sprintf("it repeats constraints of its class %q", h.Class)
+	}
+	if obstacle == "" {
+		return problem
+	}
+	return problem + "; leave it as it is for now, because " + obstacle
 }
 
 // findObstacle says why the conversion of a workload could change the possible nodes of one of its Pods, or returns "".
