@@ -3,96 +3,75 @@ package listcache
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
-	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// This file lists and watches a collection on the API server.
+// This file lists and watches a collection with client-go's Request.Stream, which retries after a Retry-After header.
+// Request.Do would buffer a whole page, and Request.Watch reports a broken connection as the normal end of a watch.
 
 const (
 	// watchDuration is the time after which the API server ends a watch.
 	watchDuration = 20 * time.Second
 	// watchTimeout is the time after which a watch that has not ended counts as a connection that hangs.
 	watchTimeout = watchDuration + 5*time.Second
-	// maxErrorBytes limits the body of an error response.
-	maxErrorBytes = 64 << 10
 )
 
 // lenient accepts all JSON that the API server sends. It may serve two map keys that are not valid UTF-8 as the same name.
 var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
-// api reads one collection with one user's credentials.
+// api reads one collection with one user's credentials. Several commands may wait for its responses, so it uses none of
+// their contexts.
 type api struct {
 	collection
-	server    url.URL
-	transport http.RoundTripper
-	timeout   time.Duration // for one page
+	client       *rest.RESTClient
+	pageTimeout  time.Duration // includes the retries; 0 means none
+	authorizedAt time.Time     // when the API server last accepted a request
 }
 
 func newAPI(config *rest.Config, c collection) (*api, error) {
-	server, _, err := rest.DefaultServerUrlFor(config)
+	pageTimeout := config.Timeout
+
+	config = rest.CopyConfig(config)
+	config.APIPath, config.GroupVersion = dynamic.LegacyAPIPathResolverFunc(c.groupVersion.WithKind("")), &c.groupVersion
+	config.AcceptContentTypes, config.ContentType = runtime.ContentTypeJSON, runtime.ContentTypeJSON
+	config.NegotiatedSerializer = scheme.Codecs.WithoutConversion()
+	config.Timeout = 0                                   // it would also end the watches
+	config.QPS = -1                                      // a list sends one request at a time
+	config.WarningHandlerWithContext = rest.NoWarnings{} // each renewal of a watch would log them again
+
+	client, err := rest.RESTClientFor(config)
 	if err != nil {
 		return nil, err
 	}
-	transport, err := rest.TransportFor(config)
-	if err != nil {
-		return nil, err
-	}
-	return &api{collection: c, server: *server, transport: transport, timeout: config.Timeout}, nil
+	return &api{collection: c, client: client, pageTimeout: pageTimeout}, nil
 }
 
-// statusError is a response with a status other than 200. A Reader passes it on to its client unchanged.
-type statusError struct {
-	code   int
-	header http.Header
-	body   []byte
-}
-
-func (e *statusError) Error() string { return http.StatusText(e.code) }
-
-// get returns the body of a successful response.
-func (a *api) get(query url.Values, timeout time.Duration) (io.ReadCloser, error) {
-	// Several commands may wait for the response, so none of them may cancel it.
-	request, err := http.NewRequestWithContext(context.Background(), http.MethodGet, a.url(a.server, query), http.NoBody)
-	if err != nil {
-		return nil, err
+// stream requests the collection, and returns the body of a successful response.
+func (a *api) stream(ctx context.Context, options *metav1.ListOptions) (io.ReadCloser, error) {
+	options.FieldSelector, options.LabelSelector = a.fieldSelector, a.labelSelector
+	body, err := a.client.Get().
+		NamespaceIfScoped(a.namespace, a.namespace != "").
+		Resource(a.resource).
+		SpecificallyVersionedParams(options, metav1.ParameterCodec, metav1.SchemeGroupVersion).
+		Stream(ctx)
+	if err == nil {
+		a.authorizedAt = time.Now()
 	}
-	request.Header.Set("Accept", "application/json")
-	response, err := send(a.transport, request, timeout)
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode == http.StatusOK {
-		return response.Body, nil
-	}
-
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxErrorBytes))
-	if err != nil {
-		return nil, err
-	}
-	return nil, &statusError{response.StatusCode, response.Header, body}
-}
-
-// send is like RoundTrip, with a timeout that includes reading the body.
-func send(transport http.RoundTripper, request *http.Request, timeout time.Duration) (*http.Response, error) {
-	client := http.Client{Transport: transport, Timeout: timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	response, err := client.Do(request)
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return nil, failed.Err // the command's own client adds the URL
-	}
-	return response, err
+	return body, err
 }
 
 // listHead is a list without its items.
@@ -107,11 +86,13 @@ type listHead struct {
 
 // readPage calls visit with each object of a page, while it reads the response. text is valid only until visit returns.
 func (a *api) readPage(continueToken string, visit func(text []byte) error) (listHead, error) {
-	query := url.Values{"limit": {strconv.Itoa(feed.Page)}}
-	if continueToken != "" {
-		query.Set("continue", continueToken)
+	ctx := context.Background()
+	if a.pageTimeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, a.pageTimeout)
+		defer cancel()
 	}
-	body, err := a.get(query, a.timeout)
+	body, err := a.stream(ctx, &metav1.ListOptions{Limit: feed.Page, Continue: continueToken})
 	if err != nil {
 		return listHead{}, err
 	}
@@ -127,18 +108,27 @@ func (a *api) readPage(continueToken string, visit func(text []byte) error) (lis
 	return page.listHead, err
 }
 
-// watch calls visit for each event after a resourceVersion. It returns nil if the API server ends the watch.
-func (a *api) watch(resourceVersion string, visit func(event watch.EventType, text []byte) error) error {
-	body, err := a.get(url.Values{
-		"watch":               {"true"},
-		"allowWatchBookmarks": {"true"},
-		"resourceVersion":     {resourceVersion},
-		"timeoutSeconds":      {strconv.Itoa(int(watchDuration.Seconds()))},
-	}, watchTimeout)
+// watch calls started when the API server has accepted the watch, and then visit for each event after a resourceVersion.
+// It returns nil if the API server ends the watch.
+func (a *api) watch(resourceVersion string, started func(), visit func(event watch.EventType, text []byte) error) error {
+	// Commands read the list during the retries. Limit them, because the user may have lost the permission meanwhile.
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	timeout := time.AfterFunc(listInterval-time.Since(a.authorizedAt), cancel)
+	defer timeout.Stop()
+
+	body, err := a.stream(ctx, &metav1.ListOptions{
+		Watch:               true,
+		AllowWatchBookmarks: true,
+		ResourceVersion:     resourceVersion,
+		TimeoutSeconds:      new(int64(watchDuration.Seconds())),
+	})
 	if err != nil {
 		return err
 	}
 	defer body.Close()
+	timeout.Reset(watchTimeout)
+	started()
 
 	events := jsontext.NewDecoder(body, lenient)
 	for {
@@ -152,10 +142,20 @@ func (a *api) watch(resourceVersion string, visit func(event watch.EventType, te
 		case err != nil:
 			return err
 		case event.Type == watch.Error:
-			return fmt.Errorf("the watch has failed: %s", event.Object)
+			var failure apierrors.StatusError
+			if err := json.Unmarshal(event.Object, &failure.ErrStatus, lenient); err != nil {
+				return err
+			}
+			return &failure
 		}
 		if err := visit(event.Type, event.Object); err != nil {
 			return err
 		}
 	}
+}
+
+// isTransient reports whether an error means that the API server is overloaded or restarts.
+func isTransient(err error) bool {
+	isDisconnected := utilnet.IsProbableEOF(err) || errors.Is(err, io.ErrUnexpectedEOF) || utilnet.IsHTTP2ConnectionLost(err)
+	return isDisconnected || utilnet.IsConnectionRefused(err) || apierrors.IsTooManyRequests(err) || apierrors.IsServiceUnavailable(err)
 }

@@ -2,16 +2,21 @@ package listcache
 
 import (
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/flowcontrol"
 )
 
 const (
-	// listInterval is the shortest time between two reads of the same list.
+	// listInterval is the shortest time between two successful reads of the same list. It is also the longest time for
+	// which a list is served without a new check of the user's permissions.
 	listInterval = 30 * time.Second
+	// retryInterval is the shortest time between two watches of a list, and the first backoff of a list that has failed.
+	retryInterval = time.Second
 	// idleTimeout is how long a list that no command reads is still watched.
 	idleTimeout = time.Minute
 	// listOverheadBytes is the memory of an empty list, with its watch and its dictionary.
@@ -23,6 +28,7 @@ var errFull = errors.New("the cache of lists is full")
 // Cache holds the lists of all users. It is safe for concurrent use.
 type Cache struct {
 	freeBytes atomic.Int64
+	backoff   *flowcontrol.Backoff // of the lists that have failed halfway
 
 	mu    sync.Mutex
 	lists map[key]*list
@@ -36,7 +42,7 @@ type key struct {
 
 // New returns an empty cache that uses at most maxBytes of memory.
 func New(maxBytes int64) *Cache {
-	c := &Cache{lists: map[key]*list{}}
+	c := &Cache{lists: map[key]*list{}, backoff: flowcontrol.NewBackOff(retryInterval, listInterval)}
 	c.freeBytes.Store(maxBytes)
 	return c
 }
@@ -76,11 +82,20 @@ func (c *Cache) maintain(k key, l *list, config *rest.Config) {
 	}
 	l.finishLoading(err)
 
-	for err == nil && !l.isIdle() {
-		err = l.watch(api)
+	backoffID := fmt.Sprint(k)
+	switch {
+	case err == nil:
+		c.backoff.Reset(backoffID)
+		l.keepCurrent(api)
+		time.Sleep(listInterval - time.Since(began))
+	case errors.Is(err, errFull):
+		time.Sleep(listInterval - time.Since(began))
+	default:
+		// Commands get the error until the backoff ends, because each attempt reads the earlier pages again.
+		c.backoff.Next(backoffID, time.Now())
+		time.Sleep(c.backoff.Get(backoffID))
 	}
-	l.stopWatching()
-	time.Sleep(listInterval - time.Since(began))
+	c.backoff.GC()
 	c.remove(k, l)
 }
 

@@ -11,11 +11,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/klauspost/compress/s2"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/watch"
 )
-
-// minWatchInterval keeps a server that ends each watch at once from causing a busy loop.
-const minWatchInterval = time.Second
 
 // list holds the objects of one collection. One goroutine changes it, and any number of Readers take snapshots.
 type list struct {
@@ -30,7 +28,7 @@ type list struct {
 
 	mu        sync.Mutex
 	current   snapshot
-	isWatched bool
+	isWatched bool // a watch is open, so the items are current
 	lastRead  time.Time
 }
 
@@ -61,16 +59,24 @@ func newList(freeBytes *atomic.Int64) *list {
 		freeBytes: freeBytes,
 		loaded:    make(chan struct{}),
 		current:   snapshot{at: time.Now(), changed: make(chan struct{})},
-		isWatched: true,
 	}
 }
 
-// load reads all pages. Readers wait for finishLoading, so it needs no lock.
+// load reads the list. Readers wait for finishLoading, so it needs no lock.
 func (l *list) load(from *api) error {
 	if err := l.reserve(listOverheadBytes); err != nil {
 		return err
 	}
 
+	err := l.readPages(from)
+	if apierrors.IsResourceExpired(err) { // etcd has compacted the revision of the continue token
+		err = l.readPages(from)
+	}
+	return err
+}
+
+// readPages reads all pages, from the first. If one fails, it leaves the list empty.
+func (l *list) readPages(from *api) error {
 	add := func(text []byte) error {
 		l.hasPage = true
 		added, _, err := l.newItem(text)
@@ -83,7 +89,7 @@ func (l *list) load(from *api) error {
 	for {
 		head, err := from.readPage(l.current.head.Metadata.Continue, add)
 		if err != nil {
-			l.current.items = nil
+			l.current.head, l.current.items = listHead{}, nil
 			l.freeBytes.Add(l.usedBytes - listOverheadBytes)
 			l.usedBytes = listOverheadBytes
 			return err
@@ -141,18 +147,26 @@ func (l *list) newItem(text []byte) (_ *item, resourceVersion string, _ error) {
 	return &item{key: object.Metadata.Namespace + "/" + object.Metadata.Name, json: bytes.Clone(l.buffer)}, object.Metadata.ResourceVersion, nil
 }
 
-// watch applies events until the API server ends the watch.
-func (l *list) watch(from *api) error {
-	began := time.Now()
-	if err := from.watch(l.current.head.Metadata.ResourceVersion, l.apply); err != nil {
-		return err
-	}
+// keepCurrent watches the list until it is idle, or until only a new list can make it current.
+func (l *list) keepCurrent(from *api) {
+	for !l.isIdle() {
+		began := time.Now()
+		err := from.watch(l.current.head.Metadata.ResourceVersion, l.startWatching, l.apply)
 
-	l.mu.Lock()
-	l.current.at = time.Now()
-	l.mu.Unlock()
-	time.Sleep(minWatchInterval - time.Since(began))
-	return nil
+		l.mu.Lock()
+		l.isWatched = false
+		if err == nil {
+			l.current.at = time.Now()
+		}
+		l.mu.Unlock()
+
+		// Resuming a watch costs the API server much less than a new list.
+		isRecent := max(time.Since(l.current.at), time.Since(from.authorizedAt))+retryInterval < listInterval
+		if canResume := isTransient(err) && isRecent; err != nil && !canResume {
+			return
+		}
+		time.Sleep(retryInterval - time.Since(began))
+	}
 }
 
 func (l *list) apply(event watch.EventType, text []byte) error {
@@ -192,10 +206,10 @@ func (l *list) isIdle() bool {
 	return time.Since(l.lastRead) > idleTimeout
 }
 
-func (l *list) stopWatching() {
+func (l *list) startWatching() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.isWatched = false
+	l.isWatched = true
 }
 
 // discard returns the list's memory to the Cache, and reports a change, because a new list may differ.

@@ -29,6 +29,10 @@ type fakeAPI struct {
 	lists, watches          int // requests that were allowed
 	forbidList, forbidWatch bool
 	hangs                   bool // a watch never ends
+
+	// These answer the next faultsLeft requests for a second page or for a watch.
+	pageFault, watchFault http.RoundTripper
+	faultsLeft            int
 }
 
 func pod(namespace, name string) string {
@@ -46,6 +50,12 @@ func (f *fakeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	switch {
 	case !strings.HasPrefix(request.URL.Path, "/prefix/api/v1/"):
 		return respond(http.StatusNotFound, "{}"), nil
+	case f.faultsLeft > 0 && f.watchFault != nil && isWatch:
+		f.faultsLeft--
+		return f.watchFault.RoundTrip(request)
+	case f.faultsLeft > 0 && f.pageFault != nil && request.URL.Query().Has("continue"):
+		f.faultsLeft--
+		return f.pageFault.RoundTrip(request)
 	case isWatch && f.forbidWatch, !isWatch && f.forbidList:
 		return respond(http.StatusForbidden, `{"apiVersion":"v1","kind":"Status","status":"Failure","reason":"Forbidden","code":403,"message":"not for you"}`), nil
 	case isWatch:

@@ -2,13 +2,18 @@ package listcache
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 )
 
@@ -57,13 +62,8 @@ func (c *Cache) NewReader(user string, config *rest.Config) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-
-	config = rest.CopyConfig(config)
-	if err := rest.SetKubernetesDefaults(config); err != nil { // the user agent
-		return nil, err
-	}
 	return &Reader{
-		cache: c, user: user, config: config, prefix: server.Path,
+		cache: c, user: user, config: rest.CopyConfig(config), prefix: server.Path,
 		snapshots: map[collection]*snapshot{}, uncached: map[collection]bool{}, version: Version{At: time.Now()},
 	}, nil
 }
@@ -94,18 +94,18 @@ type transport struct {
 func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	selected, isList := parseCollection(request, t.prefix)
 	if !isList {
-		return send(t.next, request, t.timeout)
+		return t.forward(request)
 	}
 
 	taken, err := t.snapshotOf(request, selected)
-	if status, ok := errors.AsType[*statusError](err); ok {
-		return newResponse(request, status.code, status.header.Clone(), status.body), nil
+	if failure, ok := errors.AsType[*apierrors.StatusError](err); ok {
+		return newStatusResponse(request, failure.Status())
 	}
 	if errors.Is(err, errFull) {
-		return send(t.next, request, t.timeout)
+		return t.forward(request)
 	}
 	if err != nil {
-		return nil, err
+		return nil, withoutURL(err)
 	}
 
 	contentType, page, err := taken.page(request)
@@ -117,6 +117,32 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 
 // WrappedRoundTripper lets client-go reach the underlying transport.
 func (t *transport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+// forward passes a request of the command's client on to the API server. The timeout includes reading the body.
+func (t *transport) forward(request *http.Request) (*http.Response, error) {
+	client := http.Client{Transport: t.next, Timeout: t.timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	response, err := client.Do(request)
+	return response, withoutURL(err)
+}
+
+// withoutURL removes the URL from the error of a request, because the command's client adds its own.
+func withoutURL(err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return failed.Err
+	}
+	return err
+}
+
+// newStatusResponse encodes an error of the API server. It sets no Retry-After header, because the Cache's client has
+// already retried.
+func newStatusResponse(request *http.Request, status metav1.Status) (*http.Response, error) {
+	status.APIVersion, status.Kind = "v1", "Status"
+	body, err := json.Marshal(status)
+	if err != nil {
+		return nil, err
+	}
+	return newResponse(request, int(status.Code), http.Header{"Content-Type": {runtime.ContentTypeJSON}}, body), nil
+}
 
 func newResponse(request *http.Request, code int, header http.Header, body []byte) *http.Response {
 	return &http.Response{StatusCode: code, Header: header, Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)), Request: request}
