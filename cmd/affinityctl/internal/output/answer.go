@@ -41,6 +41,8 @@ type Entry struct {
 	Members   []Member // takes the place of Fixes for several objects
 	Option    Note     // another way to run the command that avoids the problem
 
+	Statements []Statement // take the place of Lines and Fixes if those alternate
+
 	Header []string // of a table below the text
 	Rows   []Row
 
@@ -48,3 +50,6 @@ type Entry struct {
 	Objects []string // one line for each object, if the text only counts some
 	Nodes   []string // the nodes that the text names
 }
+
+// IsFault reports whether the entry is about a problem, a warning or an unknown result.
+func (e Entry) IsFault() bool { return e.Severity < Harmless }

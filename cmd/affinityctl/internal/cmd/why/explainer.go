@@ -33,8 +33,7 @@ import (
 type explainer struct {
 	ctx       context.Context
 	inventory *source.Inventory
-	loaded    map[string]bool     // by namespace
-	subject   describe.ObjectName // the existing object that the user has asked about, if any
+	loaded    map[string]bool // by namespace
 	// assumesGoverned is true if the verdicts count even in a namespace that is not governed.
 	assumesGoverned bool
 }
@@ -130,7 +129,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 	if err != nil {
 		return err
 	}
-	e.subject = describe.NameOf(found.Object)
+	report.Subject = describe.NameOf(found.Object)
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
@@ -167,7 +166,7 @@ func (e *explainer) explainObject(report *Report, arg string) error {
 func (e *explainer) noteOrdinaryAgents(report *Report) {
 	isExplained := func(object inventory.Object) bool {
 		name := describe.ObjectName{Group: inventory.KeyOf(object).Group, Kind: object.Kind, Namespace: object.Namespace, Name: object.Name}
-		return name == e.subject || slices.ContainsFunc(report.Items, func(item Item) bool { return item.Object == name })
+		return name == report.Subject || slices.ContainsFunc(report.Items, func(item Item) bool { return item.Object == name })
 	}
 	for _, agent := range e.inventory.OrdinaryAgents(e.ctx, e.inventory.Evaluator) {
 		if slices.ContainsFunc(agent.Related, isExplained) {
