@@ -37,6 +37,8 @@ type Options struct {
 	MaxReasons      int      // per Pod in the text output; 0 for all
 	// MaxEvaluations limits Pods times nodes, and with it memory. 0 selects the default.
 	MaxEvaluations int
+	// MaxValues limits the JSON values of all Pods together, and with them memory. 0 selects the default.
+	MaxValues int
 }
 
 // Run reports on which nodes Pods could be scheduled, and why not on the others.

@@ -7,11 +7,13 @@ import (
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	kjson "sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/change"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/nextpod"
@@ -24,19 +26,28 @@ import (
 // https://kubernetes.io/docs/setup/best-practices/cluster-large/.
 const defaultMaxEvaluations = 5000 * 5000
 
-// maxPods returns how many Pods of an object fit within the evaluation limit. The result is at
-// least 1. If evaluations is 0, the limit is defaultMaxEvaluations.
-func maxPods(evaluations, nodes int, object []byte) int {
-	const (
-		minCostPerPod      = 100
-		bytesPerEvaluation = 256
-	)
-	// A Pod costs one evaluation per node, unless the size of the object costs more.
-	sizeCost := bounded.Values(object) + len(object)/bytesPerEvaluation
-	costPerPod := max(minCostPerPod, nodes, sizeCost)
+// defaultMaxValues limits the JSON values of all Pods in one preview. It allows 5,000 for each Pod of that DaemonSet.
+const defaultMaxValues = 5000 * 5000
 
-	limit := cmp.Or(evaluations, defaultMaxEvaluations)
-	return max(1, limit/costPerPod)
+// maxPods returns how many Pods of an object fit within the limits. The result is at least 1.
+func (o *Options) maxPods(nodes int, d *manifest.Document) int {
+	const (
+		minEvaluationsPerPod = 100
+		bytesPerValue        = 256
+	)
+	byNodes := cmp.Or(o.MaxEvaluations, defaultMaxEvaluations) / max(minEvaluationsPerPod, nodes)
+
+	// Each Pod is a copy of the object, or of a part of a workload's spec. The metadata of a stored workload is often larger.
+	copied := d.JSON
+	var parts struct {
+		Spec json.RawMessage `json:"spec"`
+	}
+	if workload.Path(d.Object.GroupKind) != "" && kjson.UnmarshalCaseSensitivePreserveInts(d.JSON, &parts) == nil {
+		copied = parts.Spec
+	}
+	bySize := cmp.Or(o.MaxValues, defaultMaxValues) / max(1, bounded.Values(copied)+len(copied)/bytesPerValue)
+
+	return max(1, min(byNodes, bySize))
 }
 
 // readAutoscalers returns the autoscalers that exist once s.documents are applied.

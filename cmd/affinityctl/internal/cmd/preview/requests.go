@@ -64,7 +64,7 @@ func (o *Options) requests(ctx context.Context, src *source.Source, s *previewSt
 		// Decide how many Pods to build, and how they relate to the running ones. Without --replicas, a manifest
 		// that sets no count keeps the stored one.
 		copies := placement.Copies{Nodes: nodeNames, Replicas: o.Replicas}
-		copies.Most = maxPods(o.MaxEvaluations, len(nodeNames), d.JSON)
+		copies.Most = o.maxPods(len(nodeNames), d)
 		update, sample := s.update(ctx, d)
 		copies.Update = update
 		if o.Replicas == nil {
