@@ -18,13 +18,16 @@ import (
 type ClassUser struct {
 	Object inventory.Object `json:"object"`
 	Pods   int              `json:"pods"` // its unfinished Pods that have the class
+
+	Readable inventory.Object `json:"-"` // as from WorkloadRecord.Readable
 }
 
 // ClassUsage describes how the governed namespaces use each class.
 type ClassUsage struct {
-	Users     map[string][]ClassUser       // by class
-	Preferred map[string]*PreferredDefault // the Pods that only prefer each class
-	Unknown   int                          // the workloads whose classes could not be determined
+	Users      map[string][]ClassUser       // by class
+	Preferred  map[string]*PreferredDefault // the Pods that only prefer each class
+	Preferring map[string][]ClassUser       // the workloads of those Pods, and those whose templates only prefer the class
+	Unknown    int                          // the workloads whose classes could not be determined
 
 	cluster   *inventory.Cluster
 	workloads []*admit.Workload
@@ -47,7 +50,7 @@ func (s *Scan) ClassUsage(namespace string) *ClassUsage {
 func countClassUsage(admitted *admit.Admission, namespace string) *ClassUsage {
 	isCovered := func(o inventory.Object) bool { return namespace == "" || o.Namespace == namespace }
 
-	usage := &ClassUsage{Users: map[string][]ClassUser{}, Preferred: map[string]*PreferredDefault{}, cluster: admitted.Cluster}
+	usage := &ClassUsage{Users: map[string][]ClassUser{}, Preferred: map[string]*PreferredDefault{}, Preferring: map[string][]ClassUser{}, cluster: admitted.Cluster}
 	for _, w := range admitted.Workloads {
 		// Skip a workload only if its namespace is known to be ungoverned. One whose Namespace was not read counts.
 		effect := admit.Ungoverned(admitted.Cluster, w.Object.Namespace)
@@ -58,16 +61,23 @@ func countClassUsage(admitted *admit.Admission, namespace string) *ClassUsage {
 		usage.workloads = append(usage.workloads, w)
 		pods := countPodsByClass(w)
 		for _, class := range w.Classes {
-			usage.Users[class] = append(usage.Users[class], ClassUser{Object: w.Object, Pods: pods[class]})
+			usage.Users[class] = append(usage.Users[class], ClassUser{Object: w.Object, Pods: pods[class], Readable: readableObject(w)})
 		}
+
+		var preferred *PreferredDefault
+		for _, it := range w.Items {
+			preferred = preferred.plus(countPreferredDefault(admitted.Cluster, it))
+		}
+		if preferred != nil {
+			class := preferred.Class
+			usage.Preferring[class] = append(usage.Preferring[class], ClassUser{Object: w.Object, Pods: preferred.Pods, Readable: readableObject(w)})
+			if preferred.Pods > 0 {
+				usage.Preferred[class] = usage.Preferred[class].plus(preferred)
+			}
+		}
+
 		if slices.ContainsFunc(w.Items, hasUnknownClass) {
 			usage.Unknown++
-		}
-	}
-
-	for _, it := range admitted.Items {
-		if counts := countPreferredDefault(admitted.Cluster, it); counts != nil && it.IsPod() && isCovered(it.Object) {
-			usage.Preferred[counts.Class] = usage.Preferred[counts.Class].plus(counts)
 		}
 	}
 	return usage

@@ -81,6 +81,20 @@ type WorkloadRecord struct {
 	advice   *advise.Explanations
 }
 
+// Readable returns the object by which a command can look the workload up. That is the workload itself, or one of its
+// Pods or templates if it could not be read or has no namespace. It is zero if there is no such object.
+func (w *WorkloadRecord) Readable() inventory.Object { return readableObject(w.workload) }
+
+func readableObject(w *admit.Workload) inventory.Object {
+	switch {
+	case w.Owner != nil && w.Object.Namespace != "":
+		return w.Object
+	case len(w.Items) > 0:
+		return w.Items[0].Object
+	}
+	return inventory.Object{}
+}
+
 // Includes reports whether an object that one of the Problems names is the workload, one of its
 // Pods, or a workload that it controls.
 func (r *WorkloadRecord) Includes(object inventory.Object) bool {

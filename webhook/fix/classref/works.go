@@ -44,10 +44,15 @@ func Works(class *affinityclass.Class, nsPolicy *policy.NamespacePolicy, policie
 		return false
 	}
 
+	return len(Enclosing(class, reserved)) == 0
+}
+
+// Enclosing returns those of the other classes that contain every node that a class can ever have. It compares only
+// selectors.
+func Enclosing(class *affinityclass.Class, others []*affinityclass.Class) []*affinityclass.Class {
 	affinity := &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: class.Scheduling().NodeAffinity.Required}
 	selector := affinityclass.NewChecker(affinityclass.ConstraintsOf(&corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: affinity}}))
-	containsClass := func(reserver *affinityclass.Class) bool { return len(selector.Violations(reserver)) == 0 }
-	return !slices.ContainsFunc(reserved, containsClass)
+	return slices.DeleteFunc(slices.Clone(others), func(other *affinityclass.Class) bool { return len(selector.Violations(other)) > 0 })
 }
 
 // WastesDevices reports whether a class must not be offered to a Pod that requests no device, because all its nodes have

@@ -14,6 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/fix/classref"
 )
 
 // Class is an AffinityClass with its nodes and its users.
@@ -37,16 +38,30 @@ type Class struct {
 
 	Namespaces []string `json:"namespaces,omitempty"` // namespaces whose annotations name the class, or for which it is reserved; sorted
 	// NodeCounts counts the nodes. If they were not read, it comes from the class's status, or is omitted.
-	NodeCounts *v1alpha1.NodeCounts                 `json:"nodeCounts,omitempty"`
-	Exclusive  *v1alpha1.Exclusive                  `json:"exclusive,omitempty"`
-	Preferred  []v1alpha1.PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
-	Spread     []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
+	NodeCounts *v1alpha1.NodeCounts `json:"nodeCounts,omitempty"`
+	Exclusive  *v1alpha1.Exclusive  `json:"exclusive,omitempty"`
+	// ReservedByOthers is set if other classes reserve some or all of its nodes.
+	ReservedByOthers *Reservation                         `json:"reservedByOthers,omitempty"`
+	Preferred        []v1alpha1.PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
+	Spread           []v1alpha1.TopologySpread            `json:"topologySpread,omitempty"`
 	// Tolerations are those that the class adds to its Pods, including those of its reserved taints.
 	Tolerations []v1alpha1.Toleration `json:"tolerations,omitempty"`
 	// Unusable holds those of Nodes that take no new Pod of the class, and so add nothing to its capacity.
 	Unusable map[string]bool `json:"-"`
 	// Usage is omitted if the Pods could not be read, and in the report of affinityctl status.
 	Usage *Usage `json:"usage,omitempty"`
+}
+
+// IsReserved reports whether only some namespaces can use the class.
+func (c *Class) IsReserved() bool {
+	return c.Exclusive != nil || c.ReservedByOthers != nil && c.ReservedByOthers.All
+}
+
+// Reservation describes the nodes of a class that other classes reserve.
+type Reservation struct {
+	Classes []string `json:"classes"` // that reserve them, sorted
+	Nodes   int      `json:"nodes"`   // 0 if only the selectors show the reservation
+	All     bool     `json:"all"`     // only the namespaces that may use those classes can use this one
 }
 
 // Usage describes the workloads of governed namespaces that have a class, from an annotation, a
@@ -56,6 +71,8 @@ type Usage struct {
 	Pods      int              `json:"pods"`
 	// PreferredDefault counts the Pods that only prefer the class. Workloads and Pods do not include them.
 	PreferredDefault *scan.PreferredDefault `json:"preferredDefault,omitempty"`
+	// Preferring lists the workloads that only prefer the class, sorted like Workloads.
+	Preferring []scan.ClassUser `json:"preferring,omitempty"`
 	// Incomplete is true if some workloads or their owners could not be read, so that there may be more.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
@@ -133,6 +150,7 @@ func newClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev1.Nod
 		}
 		c.Unusable = unusableNodes(compiled, nodes)
 	}
+	c.ReservedByOthers = findReservation(compiled, s.Policy().Exclusive(), nodes)
 
 	for _, release := range releases {
 		if policy.OfRelease(release).Class == class.Name {
@@ -162,4 +180,38 @@ func unusableNodes(class *affinityclass.Class, nodes []*corev1.Node) map[string]
 		}
 	}
 	return unusable
+}
+
+// findReservation returns nil unless one of the other exclusive classes reserves nodes of a class.
+func findReservation(class *affinityclass.Class, exclusive []*affinityclass.Class, nodes []*corev1.Node) *Reservation {
+	others := slices.DeleteFunc(slices.Clone(exclusive), func(other *affinityclass.Class) bool { return other.Name() == class.Name() })
+	if len(others) == 0 {
+		return nil
+	}
+
+	reservers, reserved, total := sets.New[string](), sets.New[string](), 0
+	for _, node := range nodes {
+		if !class.Has(node) {
+			continue
+		}
+		total++
+		for _, other := range others {
+			if other.Has(node) {
+				reservers.Insert(other.Name())
+				reserved.Insert(node.Name)
+			}
+		}
+	}
+
+	// An autoscaler may add other nodes to the class, unless its selector rules that out.
+	all := total > 0 && reserved.Len() == total && !class.ScalesFromZero()
+	for _, other := range classref.Enclosing(class, others) {
+		reservers.Insert(other.Name())
+		all = true
+	}
+
+	if reservers.Len() == 0 {
+		return nil
+	}
+	return &Reservation{Classes: sets.List(reservers), Nodes: reserved.Len(), All: all}
 }

@@ -33,7 +33,7 @@ type Listing struct {
 }
 
 // Text formats the listing without its wide columns.
-func (l Listing) Text(width int) string { return l.narrow().wideText(width) }
+func (l Listing) Text(width int) string { return l.Narrow().wideText(width) }
 
 // wideText formats the listing with all of its columns.
 func (l Listing) wideText(width int) string {
@@ -57,8 +57,8 @@ func (l Listing) wideText(width int) string {
 	return b.String() + Notes(l.Notes, width)
 }
 
-// narrow returns the listing without its wide columns.
-func (l Listing) narrow() Listing {
+// Narrow returns the listing without its wide columns.
+func (l Listing) Narrow() Listing {
 	end := len(l.Header) - l.Trailing
 	start := end - l.Wide
 	withoutWide := func(cells []string) []string { return slices.Concat(cells[:start], cells[end:]) }

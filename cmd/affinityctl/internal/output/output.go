@@ -114,7 +114,7 @@ func (c *Choice) writeForScript(w io.Writer, listing Listing) error {
 	case Wide:
 		return writeText(w, listing.bareRows())
 	}
-	return writeText(w, listing.narrow().bareRows())
+	return writeText(w, listing.Narrow().bareRows())
 }
 
 func writeText(w io.Writer, text string) error {

@@ -23,6 +23,8 @@ type Row struct {
 	Members []Member     // takes the place of Fixes if they are for the following rows too
 	Names   []string     // the objects of the row, for -o name
 	More    []Row        // further notes with their fixes; they have no cells
+
+	HasFault bool // the web UI shows its Lines in red
 }
 
 // details formats the lines below the row.

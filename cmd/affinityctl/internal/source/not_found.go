@@ -4,7 +4,7 @@ import "fmt"
 
 // NotFoundError is the error of a command whose named object does not exist.
 type NotFoundError struct {
-	Object  string // the kind and the name, such as "Node worker-1"
+	Object  string // the kind and the name, such as "Node worker-1"; empty if the name selects no single object
 	message string
 }
 

@@ -14,13 +14,13 @@ func (c *Detail) byHandCount() string {
 	return strconv.Itoa(len(c.ByHand))
 }
 
-// byHandText formats those workloads as a section of a class's details. Each needs an edit, so it names them all.
-func (c *Detail) byHandText(width int) string {
-	if len(c.ByHand) == 0 {
-		return ""
+// describeByHand returns the section about those workloads. Each needs an edit, so it names them all.
+func (c *Detail) describeByHand() output.Entry {
+	table := output.Entry{
+		Severity: output.Harmless,
+		Heading:  "Workloads that select its nodes by hand:",
+		Header:   []string{"NAMESPACE", "WORKLOAD", "CLASS"},
 	}
-
-	table := output.Listing{Header: []string{"NAMESPACE", "WORKLOAD", "CLASS"}}
 	for _, h := range c.ByHand {
 		class := "not named"
 		if h.NamesClass {
@@ -28,6 +28,5 @@ func (c *Detail) byHandText(width int) string {
 		}
 		table.Rows = append(table.Rows, output.Row{Cells: []string{h.Object.Namespace, h.Object.Kind + "/" + h.Object.Name, class}})
 	}
-	return "\nWorkloads that select its nodes by hand:\n" + table.Text(width) +
-		output.Wrap("For the edit that makes one follow the class, run affinityctl why WORKLOAD -n NAMESPACE.", width, 0)
+	return table
 }

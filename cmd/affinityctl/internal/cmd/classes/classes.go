@@ -83,7 +83,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 // namespacesThatMayUse returns the value of Detail.UsableBy.
 func namespacesThatMayUse(read *state.State, all *Report, class *describe.Class) []string {
 	isComplete := all.Namespace == nil && !all.seen.unread[state.Namespace] && !all.seen.unread[state.Tenant]
-	if class.Exclusive == nil || !isComplete {
+	if !class.IsReserved() || !isComplete {
 		return nil
 	}
 
@@ -108,16 +108,23 @@ func readUsage(ctx context.Context, src *source.Source, inventory *source.Invent
 func addUsage(found []describe.Class, all *scan.ClassUsage, hasGaps bool) {
 	incomplete := all.Unknown > 0 || hasGaps
 	for i := range found {
-		usage := &describe.Usage{Workloads: append([]scan.ClassUser{}, all.Users[found[i].Name]...), Incomplete: incomplete}
-		slices.SortStableFunc(usage.Workloads, func(a, b scan.ClassUser) int {
-			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
-		})
+		name := found[i].Name
+		usage := &describe.Usage{Workloads: sortUsers(all.Users[name]), Preferring: sortUsers(all.Preferring[name]), Incomplete: incomplete}
 		for _, user := range usage.Workloads {
 			usage.Pods += user.Pods
 		}
-		usage.PreferredDefault = all.Preferred[found[i].Name]
+		usage.PreferredDefault = all.Preferred[name]
 		found[i].Usage = usage
 	}
+}
+
+// sortUsers returns a sorted copy, which is never nil.
+func sortUsers(users []scan.ClassUser) []scan.ClassUser {
+	sorted := append([]scan.ClassUser{}, users...)
+	slices.SortStableFunc(sorted, func(a, b scan.ClassUser) int {
+		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+	})
+	return sorted
 }
 
 // describeForNamespace sets the NamespaceView of each class, and removes the releases of other namespaces.

@@ -25,9 +25,6 @@ type Occupant struct {
 	Requests  map[string]string `json:"requests"` // by resource name
 }
 
-// RequestsText formats the requests, as in "cpu 2, nvidia.com/gpu 1".
-func (o Occupant) RequestsText() string { return output.FormatQuantities(o.Requests, "none") }
-
 // occupancyOf returns nil unless the nodes and the Pods of all namespaces were read.
 func occupancyOf(read *state.State, class *describe.Class) *Occupancy {
 	if read.Unread(corev1.NamespaceAll, state.Node, state.Pod) != nil {
@@ -59,19 +56,19 @@ func occupancyOf(read *state.State, class *describe.Class) *Occupancy {
 	return occupancy
 }
 
-// text formats the occupancy as a section of a class's details. o may be nil.
-func (o *Occupancy) text(width int) string {
+// describe returns the section of a class's details. o may be nil.
+func (o *Occupancy) describe() output.Entry {
 	const title = "Pods on its nodes"
 	switch {
 	case o == nil:
-		return output.Wrap(title+": unknown without the nodes and the Pods of all namespaces", width, 0)
+		return output.Entry{Severity: output.Harmless, Heading: title + ": unknown without the nodes and the Pods of all namespaces"}
 	case len(o.Namespaces) == 0:
-		return title + ": none\n"
+		return output.Entry{Severity: output.Harmless, Heading: title + ": none"}
 	}
 
-	table := output.Listing{Header: []string{"NAMESPACE", "PODS", "REQUESTS"}}
+	table := output.Entry{Severity: output.Harmless, Heading: title + ", with or without the class:", Header: []string{"NAMESPACE", "PODS", "REQUESTS"}}
 	for _, each := range o.Namespaces {
-		table.Rows = append(table.Rows, output.Row{Cells: []string{each.Namespace, fmt.Sprint(each.Pods), each.RequestsText()}})
+		table.Rows = append(table.Rows, output.Row{Cells: []string{each.Namespace, fmt.Sprint(each.Pods), output.FormatQuantities(each.Requests, "none")}})
 	}
-	return title + ", with or without the class:\n" + table.Text(width)
+	return table
 }

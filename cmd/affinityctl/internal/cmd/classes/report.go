@@ -30,9 +30,9 @@ type Detail struct {
 	ByHand []advise.ByHand `json:"byHand,omitzero"`
 	// Occupancy is omitted unless the nodes and the Pods of all namespaces could be read.
 	Occupancy *Occupancy `json:"occupancy,omitempty"`
-	// UsableBy lists the namespaces that may use a reserved class, for the web UI. It is nil for another class, and
-	// unless all Namespaces and Tenants were read.
-	UsableBy []string `json:"-"`
+	// UsableBy lists the namespaces that may use a reserved class. It is omitted for another class, and unless all
+	// Namespaces and Tenants were read.
+	UsableBy []string `json:"usableBy,omitzero"`
 
 	Unread []string `json:"unread,omitempty"` // kinds that were not read
 	Notes  []string `json:"notes,omitempty"`  // data that could not be read
@@ -41,8 +41,7 @@ type Detail struct {
 	seen      coverage
 }
 
-// SelectorText formats the selector and the terms of a class.
-func SelectorText(c *describe.Class) string {
+func selectorText(c *describe.Class) string {
 	return (&v1alpha1.AffinityClassSpec{NodeSelector: c.Selector, NodeSelectorTerms: c.Terms}).Text()
 }
 

@@ -49,7 +49,7 @@ the named object does not exist.`,
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Filter.Class, "class", "", "only workloads and releases of this AffinityClass")
+	f.StringVar(&o.Filter.Class, "class", "", "only workloads and releases that require or prefer this AffinityClass")
 	f.StringVar(&o.Filter.Verdict, "verdict", "", "only workloads and releases with this verdict: NotGoverned (no class), Allowed, Warned, Denied or Unknown")
 	f.StringVar(&o.Filter.Node, "node", "", "only workloads and releases with Pods on this node; also lists those Pods")
 	o.AddSnapshotFlags(cmd)

@@ -62,12 +62,16 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 	return &chosen, nil
 }
 
-// usesClass reports whether the release, or one of its Pods or templates, has a class.
+// usesClass reports whether the release, or one of its Pods or templates, has a class or prefers it.
 func (r *Release) usesClass(class string) bool {
 	listsClass := func(other OtherClass) bool {
 		return slices.Contains(strings.Split(other.Class, ","), class) // a Pod can have several classes
 	}
-	return r.Class == class || slices.ContainsFunc(r.OtherClasses, listsClass)
+	return r.Class == class || slices.ContainsFunc(r.OtherClasses, listsClass) || prefers(scan.PreferredDefaultOf(r.results), class)
+}
+
+func prefers(preferred *scan.PreferredDefault, class string) bool {
+	return preferred != nil && preferred.Class == class
 }
 
 // detail returns a report for one release, listing each part with the lineage that trace returns. It

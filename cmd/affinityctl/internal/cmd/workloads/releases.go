@@ -2,13 +2,16 @@ package workloads
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/internal/scan"
 	"github.com/cozystack/affinityclass/lineage"
@@ -59,10 +62,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 	entryName := strings.TrimPrefix(name, NoRelease) // the report's entry for NoRelease has an empty name
 	found, ok := all.detail(all.Namespace, entryName, trace)
-	if !ok && name == NoRelease {
-		return nil, source.NotFound("Every workload without a HelmRelease", "namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
-	}
-	if !ok {
+	switch {
+	case ok:
+	case name == NoRelease: // a release may have adopted them, so this names no missing object
+		return nil, source.NotFound("", "namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
+	case all.releasesUnread != nil && len(src.Files) == 0:
+		return nil, exit.Unavailable(fmt.Errorf("could not read HelmRelease %s: %w", name, all.releasesUnread))
+	default:
 		return nil, source.NotFound("HelmRelease "+name, "HelmRelease %s not found in namespace %s; name a workload as KIND/NAME, such as deployment/%[1]s", name, all.Namespace)
 	}
 
@@ -88,6 +94,7 @@ func scanReport(ctx context.Context, src *source.Source, namespace string) (*Rep
 
 	all := newReport(loaded.Scanner, helmReleases, scanned)
 	all.Namespace = namespace
+	all.releasesUnread = loaded.State().Unread(namespace, state.HelmRelease)
 	all.incomplete = isIncomplete(scanned, loaded.PodsUnread())
 	trace := func(s *scan.ObjectResult) *describe.OwnerChain {
 		return describe.NewOwnerChain(loaded.Lineage(ctx, loaded.Evaluator, s))

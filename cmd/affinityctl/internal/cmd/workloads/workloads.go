@@ -54,6 +54,9 @@ type Workload struct {
 	// Points has the Conclusion and then the other Findings, if they need a line.
 	Points []scan.Conclusion `json:"-"`
 
+	// Readable is the object to pass to "affinityctl why"; see scan.WorkloadRecord.Readable.
+	Readable inventory.Object `json:"-"`
+
 	record  *scan.WorkloadRecord
 	results []*scan.ObjectResult
 }
@@ -110,6 +113,7 @@ func newWorkload(record *scan.WorkloadRecord, podsUnread bool) Workload {
 		Verdict:       describe.VerdictOf(record),
 		Conclusion:    record.Conclusion,
 		Outcome:       record.Outcome,
+		Readable:      record.Readable(),
 		record:        record,
 		results:       record.Results,
 	}
@@ -169,7 +173,7 @@ func stateOf(record *scan.WorkloadRecord, withoutNode int, podsUnread bool) Stat
 
 // Matches reports whether the workload passes a filter.
 func (w *Workload) Matches(f Filter) bool {
-	hasClass := f.Class == "" || slices.Contains(w.Classes, f.Class)
+	hasClass := f.Class == "" || slices.Contains(w.Classes, f.Class) || prefers(w.PreferredDefault, f.Class)
 	hasVerdict := f.Verdict == "" || f.Verdict == string(w.Verdict)
 	return hasClass && hasVerdict && (f.Node == "" || len(w.PodsOn(f.Node)) > 0)
 }
