@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
@@ -43,6 +44,101 @@ func TestUI_SaysWhatItsCommandPrints(t *testing.T) {
 	}
 }
 
+// TestUI_ViewsSayWhatTheirCommandsPrint does the same for the pages without a form. On the snapshots of the cases, it
+// opens the overview and the classes, and follows the links to the first classes and workloads.
+func TestUI_ViewsSayWhatTheirCommandsPrint(t *testing.T) {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+
+	var classes, workloads atomic.Int32
+	t.Cleanup(func() {
+		t.Logf("compared %d classes and %d workloads", classes.Load(), workloads.Load())
+		if classes.Load() == 0 || workloads.Load() == 0 {
+			t.Error("the pages have no links to follow")
+		}
+	})
+
+	for _, command := range []string{"why", "status", "classes", "workloads"} {
+		dirs, err := filepath.Glob("testdata/" + command + "/*")
+		if err != nil || len(dirs) == 0 {
+			t.Fatalf("found no cases of %s: %v", command, err)
+		}
+		for i, dir := range dirs {
+			request, hasPage := newPageRequest(t, dir)
+			if !hasPage || readCase(t, dir).Exit == exit.CodeUsage || i%draws.Sample(6, 1) != 0 {
+				continue
+			}
+			t.Run(strings.TrimPrefix(dir, "testdata/"), func(t *testing.T) {
+				t.Parallel()
+				v := &viewComparison{t: t, input: append([]string{"--snapshot", request.snapshot}, request.rules...)}
+				v.at = startUI(t, v.input)
+
+				v.compare("/", "status")
+				for _, link := range classLink.FindAllStringSubmatch(v.compare("/classes", "classes"), maxFollowed) {
+					v.compare("/classes/"+link[1], "classes", link[1])
+					classes.Add(1)
+				}
+				for _, link := range workloadLink.FindAllStringSubmatch(v.fetch("/applications"), maxFollowed) {
+					v.compare("/applications/"+link[1]+"/"+link[2], "why", link[2], "--namespace", link[1])
+					workloads.Add(1)
+				}
+			})
+		}
+	}
+}
+
+const maxFollowed = 3 // links on one page
+
+var (
+	classLink    = regexp.MustCompile(`<th scope="row"><a href="[^"]*/classes/([^"]+)"`)
+	workloadLink = regexp.MustCompile(`<th scope="row"><a href="[^"]*/applications/([^"/]+)/([^"/]+/[^"/]+)"`)
+)
+
+// viewComparison compares the pages of one UI with commands that have the same input.
+type viewComparison struct {
+	t     *testing.T
+	input []string
+	at    string
+}
+
+func (v *viewComparison) fetch(path string) string {
+	status, page := (&pageRequest{path: path}).fetch(v.t, v.at, "text/html")
+	if status != http.StatusOK {
+		v.t.Errorf("%s has status %d: %s", path, status, textOf(page))
+	}
+	return page
+}
+
+// compare checks a page against a command, and returns the page.
+func (v *viewComparison) compare(path string, command ...string) string {
+	code, stdout, stderr := clitest.Invoke(v.t, "", slices.Concat(command, v.input)...)
+	page := v.fetch(path)
+	if command[0] == "status" { // the table of namespaces has a page of its own, which spells its cells out
+		stdout, _, _ = strings.Cut(stdout, "\nNAMESPACE ")
+	}
+
+	checkStatements(v.t, command, stdout+stderr, textOf(page))
+	if code != 0 && strings.Contains(page, `class="headline kept"`) {
+		v.t.Errorf("affinityctl %s exits with status %d, but %s is green", strings.Join(command, " "), code, path)
+	}
+	return page
+}
+
+// textOf returns the visible text below the form of a page. The form repeats the manifest.
+func textOf(page string) string {
+	_, page, _ = strings.Cut(page, `<div id="live"`)
+	return normalize(html.UnescapeString(markupPattern.ReplaceAllString("<div"+strings.ReplaceAll(page, "<wbr>", ""), " ")))
+}
+
+// checkStatements fails unless the text of a page has all that a command has printed.
+func checkStatements(t *testing.T, command []string, printed, text string) {
+	t.Helper()
+	missing := slices.DeleteFunc(splitStatements(printed), func(statement string) bool { return strings.Contains(text, statement) })
+	if len(missing) > 0 {
+		t.Errorf("the page lacks:\n%s\n\naffinityctl %s:\n%s\nthe page:\n%s", strings.Join(missing, "\n"), strings.Join(command, " "), printed, text)
+	}
+}
+
 var (
 	// markupPattern matches the tags, and the text that is hidden until the user opens it.
 	markupPattern   = regexp.MustCompile(`(?s)</summary>.*?</details>|<[^>]*>`)
@@ -57,8 +153,7 @@ func (r *pageRequest) compareText(t *testing.T) {
 	input := append([]string{"--snapshot", r.snapshot}, r.rules...)
 	code, stdout, stderr := clitest.Invoke(t, r.form.Get("manifest"), slices.Concat(r.command, input)...)
 	status, page := r.fetch(t, startUI(t, input), "text/html")
-	_, page, _ = strings.Cut(page, `<div id="live"`) // the form repeats the manifest
-	text := normalize(html.UnescapeString(markupPattern.ReplaceAllString("<div"+page, " ")))
+	text := textOf(page)
 
 	if stdout == "" { // the command has rejected its input
 		if status == http.StatusOK || technicalPattern.MatchString(commandPattern.ReplaceAllString(text, "")) {
@@ -67,10 +162,7 @@ func (r *pageRequest) compareText(t *testing.T) {
 		return
 	}
 
-	missing := slices.DeleteFunc(splitStatements(stdout+stderr), func(statement string) bool { return strings.Contains(text, statement) })
-	if len(missing) > 0 {
-		t.Errorf("the page lacks:\n%s\n\naffinityctl %s:\n%s%s\nthe page:\n%s", strings.Join(missing, "\n"), strings.Join(r.command, " "), stdout, stderr, text)
-	}
+	checkStatements(t, r.command, stdout+stderr, text)
 
 	headline, _, _ := strings.Cut(stdout, "\n")
 	colour := "no headline"
@@ -91,7 +183,8 @@ func (r *pageRequest) compareText(t *testing.T) {
 var terminalOnly = regexp.MustCompile(strings.Join([]string{
 	`^(note|run|patch): `,
 	`^(if the failure is intended, add|even with) --fail-on .*`,
-	`(^|; )-o (yaml|json) .*`,
+	`(^|; )-o (yaml|json|wide) .*`,
+	`^for the edit that makes one follow the class, .*|; see affinityctl why .*`, // a page has links
 	`for the rest, use -o yaml\.`,
 	` with (--[a-z-]+|-n)( \S+)?$`,
 	`.*, as above$`, // a page repeats the text

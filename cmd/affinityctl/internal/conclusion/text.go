@@ -116,19 +116,30 @@ func Answer(headline string, caveats ...string) string {
 	return headline + ".\n" + strings.ToUpper(rest[:1]) + rest[1:] + "."
 }
 
-// CountPods counts Pods by their verdicts, such as "5 Pods: 4 allowed, 1 denied".
-func CountPods(total int, v scan.Verdicts) string {
-	verdicts := []struct {
-		count int
-		word  string
-	}{{v.Allowed, "allowed"}, {v.Warned, "warned"}, {v.Denied, "denied"}, {v.Unknown, "unknown"}, {v.NotGoverned, "without a class"}}
+// VerdictCount is the number of Pods that have one verdict.
+type VerdictCount struct {
+	output.Label
+	Pods int
+}
 
-	var parts []string
-	for _, each := range verdicts {
-		if each.count > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", each.count, each.word))
+// CountVerdicts returns the counts that are not 0, with the words that follow each.
+func CountVerdicts(v scan.Verdicts) (counts []VerdictCount) {
+	add := func(pods int, verdict review.Kind, words string) {
+		if pods > 0 {
+			counts = append(counts, VerdictCount{output.Label{Severity: VerdictLabel(verdict).Severity, Text: words}, pods})
 		}
 	}
+	add(v.Allowed, review.Allowed, "allowed")
+	add(v.Warned, review.Warned, "warned")
+	add(v.Denied, review.Denied, "denied")
+	add(v.Unknown, review.Unknown, "unknown")
+	add(v.NotGoverned, review.NotGoverned, "without a class")
+	return counts
+}
+
+// CountPods counts Pods by their verdicts, such as "5 Pods: 4 allowed, 1 denied".
+func CountPods(total int, v scan.Verdicts) string {
+	parts := output.MapSlice(CountVerdicts(v), func(c VerdictCount) string { return fmt.Sprintf("%d %s", c.Pods, c.Text) })
 	return strings.TrimSuffix(output.Plural(total, "Pod")+": "+strings.Join(parts, ", "), ": ")
 }
 

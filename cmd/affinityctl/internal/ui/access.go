@@ -31,6 +31,7 @@ type access struct {
 	Classes    []string // sorted; nil if they could not be read
 	Limited    bool     // the user may not read all namespaces
 	Home       string   // if Limited is set, a namespace that the user may read; empty if none was found
+	Default    string   // the namespace that a command uses if none is selected
 }
 
 // Text implements output.Report.
@@ -50,7 +51,7 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if err != nil {
 		return nil, err
 	}
-	all := &access{Namespaces: output.MapSlice(state.Objects[*corev1.Namespace](st, state.Namespace), (*corev1.Namespace).GetName)}
+	all := &access{Default: metav1.NamespaceDefault, Namespaces: output.MapSlice(state.Objects[*corev1.Namespace](st, state.Namespace), (*corev1.Namespace).GetName)}
 	readsFiles := len(src.Files) > 0
 	if readsFiles || source.UnreadError(st, state.AffinityClass) == nil {
 		classes := state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass)
@@ -64,6 +65,7 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	if err != nil {
 		return nil, err
 	}
+	all.Default = cluster.Namespace
 	listPods := func(namespace string) error { return cluster.TryList(ctx, state.Pod, namespace) }
 	// A user who may list the Namespaces, and the Pods of all namespaces, is assumed to have access to everything.
 	mayListNamespaces := !apierrors.IsForbidden(source.UnreadError(st, state.Namespace))
@@ -83,10 +85,10 @@ func readAccess(ctx context.Context, src *source.Source, o accessOptions) (*acce
 	}
 	for _, name := range candidates[:min(len(candidates), maxHomeCandidates)] {
 		if name != "" && listPods(name) == nil {
-			return &access{Classes: all.Classes, Limited: true, Home: name}, nil
+			return &access{Classes: all.Classes, Default: all.Default, Limited: true, Home: name}, nil
 		}
 	}
-	return &access{Classes: all.Classes, Limited: true}, nil
+	return &access{Classes: all.Classes, Default: all.Default, Limited: true}, nil
 }
 
 // maxHomeCandidates limits the requests that are made to find a user's namespace.

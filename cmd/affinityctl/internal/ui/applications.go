@@ -1,49 +1,18 @@
 package ui
 
 import (
-	"cmp"
-	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/cmd/internal/scan"
-	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-// This file builds two pages of the web UI: the list of workloads (applicationsView), and the page of one workload or
-// HelmRelease (applicationView). An application is a HelmRelease with everything that it deploys. Each page has a query
-// function, which turns the URL into a command, and a fill function, which turns the report into template data.
-
-// applicationPath returns the path of a release's page. An empty name selects the workloads of the
-// namespace that have no HelmRelease.
-func applicationPath(namespace, name string) string {
-	return path("applications", namespace, cmp.Or(name, workloads.NoRelease))
-}
-
-// workloadPath returns the path of a workload's page. release is namespace/name, or "".
-func workloadPath(o inventory.Object, release string) string {
-	_, name, _ := strings.Cut(release, "/")
-	return applicationPath(o.Namespace, name) + "?" + url.Values{"workload": {kindAndName(o)}}.Encode()
-}
-
-// recordPath returns the path of a scanned workload's page, or "" if it has neither Pods nor a template, and so no page.
-func recordPath(record *scan.WorkloadRecord) string {
-	switch {
-	case len(record.Results) == 0:
-		return ""
-	case record.Release == nil:
-		return workloadPath(record.Object, "")
-	}
-	return workloadPath(record.Object, record.Release.Namespace+"/"+record.Release.Name)
-}
-
-func kindAndName(o inventory.Object) string { return o.Kind + "/" + o.Name }
+// This file builds two pages from the report of "affinityctl workloads": the list of workloads (applicationsView), and
+// the page of one HelmRelease (applicationView). An application is a HelmRelease with everything that it deploys. Each
+// page has a query function, which turns the URL into a command, and a fill function, which turns the report into
+// template data.
 
 // shortSource removes the prefix of annotation keys from the source of a class.
 func shortSource(source string) string {
@@ -67,14 +36,6 @@ func (r workloadRow) Classes() []string {
 		return r.Workload.Classes
 	}
 	return splitClasses(r.Release.Class)
-}
-
-// shownClasses returns the classes that the row shows, which may be a default that the workload only prefers.
-func (r workloadRow) shownClasses() []string {
-	if w := r.Workload; w != nil && len(w.Classes) == 0 && w.PreferredDefault != nil {
-		return []string{w.PreferredDefault.Class}
-	}
-	return r.Classes()
 }
 
 // releaseSources describes each source of a release's class.
@@ -106,7 +67,7 @@ func (r workloadRow) hasName(match func(string) bool) bool {
 		if w.HasPart(match) {
 			return true
 		}
-		names = append(names, w.Object.Namespace+"/"+w.Object.Name, kindAndName(w.Object), w.DeployedBy.String())
+		names = append(names, w.Object.Namespace+"/"+w.Object.Name, w.Object.Kind+"/"+w.Object.Name, w.DeployedBy.String())
 	}
 	if r.Release != nil {
 		names = append(names, r.Release.Namespace+"/"+r.Release.Name, r.Release.Application)
@@ -170,7 +131,7 @@ func releaseFilter(req *viewRequest) workloads.Filter {
 	return workloads.Filter{Class: req.FormValue("class"), Verdict: req.FormValue("verdict"), Node: req.FormValue("node")}
 }
 
-// podFilters has the values of the parameter "pods". With them, each count of the overview has a list of its own.
+// podFilters has the values of the parameter "pods".
 var podFilters = map[string]func(*workloads.Workload) bool{
 	"pending":     (*workloads.Workload).CountsAsPending,
 	"not-pending": func(w *workloads.Workload) bool { return !w.CountsAsPending() },
@@ -195,15 +156,11 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	}
 	v := applicationsView{Notes: whole.Notes, Empty: whole.DescribeEmpty()}
 
-	selected := req.FormValue("class")
 	matches := req.search()
-	filter := releaseFilter(req)
 	hasPods := podFilters[req.FormValue("pods")]
-	filter.Class = "" // it would leave out the workloads that only prefer the class
-	v.Rows = slices.DeleteFunc(workloadRows(&whole, filter), func(row workloadRow) bool {
-		showsClass := selected == "" || slices.Contains(row.shownClasses(), selected)
+	v.Rows = slices.DeleteFunc(workloadRows(&whole, releaseFilter(req)), func(row workloadRow) bool {
 		showsPods := hasPods == nil || row.Workload != nil && hasPods(row.Workload)
-		return !showsClass || !showsPods || !row.hasName(matches)
+		return !showsPods || !row.hasName(matches)
 	})
 
 	// The headline is about what the page lists. whole is a copy of the cached report.
@@ -223,11 +180,10 @@ func fillApplications(req *viewRequest, q query) (any, error) {
 	return &v, nil
 }
 
-// applicationView is the page of one workload, of a HelmRelease, or of the workloads of a namespace
-// that have no HelmRelease.
+// applicationView is the page of a HelmRelease, or of the workloads of a namespace that have none.
 type applicationView struct {
 	pages
-	workloadRow // the subject; zero for a namespace
+	workloadRow // has only the Release, which is nil for a namespace
 	Namespace   string
 	Rows        []workloadRow // its workloads
 	MoreRows    int
@@ -235,8 +191,6 @@ type applicationView struct {
 	Entries     []output.Entry
 	Parts       []workloads.Part // its Pods and Pod templates
 	Notes       []string
-	Graph       graph
-	Denial      *denials.Denial // the most recent one
 }
 
 func queryApplication(req *viewRequest) (query, error) {
@@ -249,69 +203,18 @@ func fillApplication(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 
-	v := applicationView{Namespace: q.Namespace, Notes: slices.Clone(found.Notes)}
-	// The query names one release, so the report has at most one.
-	release := &workloads.Release{}
-	if len(found.Releases) > 0 {
-		release = &found.Releases[0]
-	}
-	v.Parts = release.Parts
-	if isHelmRelease(release) {
-		v.Release = release
-	}
-
-	// Narrow found, which is a copy of the cached report, to the workloads that the page shows.
-	if selected := req.FormValue("workload"); selected != "" {
-		if !v.selectWorkload(found.Workloads, selected) {
-			return nil, &httpError{status: http.StatusNotFound, why: fmt.Sprintf("%s not found in namespace %s", selected, v.Namespace), missing: selected}
-		}
-		found.Workloads = []workloads.Workload{*v.Workload}
-	}
 	answer := found.Answer()
-	v.Headline, v.Entries = answer.Headline, answer.Entries
+	v := applicationView{Namespace: q.Namespace, Headline: answer.Headline, Entries: answer.Entries, Notes: found.Notes}
+	if len(found.Releases) > 0 { // the query names one release, so the report has at most one
+		release := &found.Releases[0]
+		v.Parts = release.Parts
+		if isHelmRelease(release) {
+			v.Release = release
+		}
+	}
 
 	found.Workloads, v.MoreRows = firstRows(found.Workloads, pageSize)
 	v.Rows = workloadRows(&found, workloads.Filter{})
-	v.Graph = lineageGraph(v.Parts, req.nodePath)
-	v.addLatestDenial(req, release.Name)
 	v.Parts, v.pages = paginate(req, v.Parts)
 	return &v, nil
-}
-
-// addLatestDenial adds the most recent denial of the selected workload, or else of the release. The
-// page works without it, so a failure to read the denials is only a note.
-func (v *applicationView) addLatestDenial(req *viewRequest, release string) {
-	recent, err := read[denials.Report](req, denialsQuery(v.Namespace))
-	if err != nil {
-		v.Notes = append(v.Notes, "Could not read recent denials: "+forPage(err.Error()))
-		return
-	}
-	v.Notes = append(v.Notes, recent.Notes...)
-
-	at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool {
-		if v.Workload != nil {
-			return slices.Contains(d.Objects, kindAndName(v.Workload.Object))
-		}
-		return d.Release == release
-	})
-	if at >= 0 {
-		v.Denial = &recent.Denials[at]
-	}
-}
-
-// selectWorkload limits the page to the workload that is, or controls, the object KIND/NAME. It
-// reports whether there is one.
-func (v *applicationView) selectWorkload(all []workloads.Workload, selected string) bool {
-	// If selected names a Pod or template, replace it with the name of its workload.
-	if at := slices.IndexFunc(v.Parts, func(p workloads.Part) bool { return strings.EqualFold(kindAndName(p.Object), selected) }); at >= 0 {
-		selected = kindAndName(v.Parts[at].Workload)
-	}
-
-	at := slices.IndexFunc(all, func(w workloads.Workload) bool { return strings.EqualFold(kindAndName(w.Object), selected) })
-	if at < 0 {
-		return false
-	}
-	v.Workload = &all[at]
-	v.Parts = slices.DeleteFunc(slices.Clone(v.Parts), func(p workloads.Part) bool { return p.Workload != v.Workload.Object })
-	return true
 }

@@ -82,7 +82,7 @@ func (l *scanLease) FindOrRun(ctx context.Context, namespace string, run func(co
 	entry.scan = nil // frees its memory for the next one
 	began := time.Now()
 	scan, err := run(scanContext)
-	entry.scan, entry.settings, entry.freshness = scan, l.source.Settings, freshness{began, time.Now(), l.source.ListVersion()}
+	entry.scan, entry.settings, entry.freshness = scan, l.source.Settings, freshness{began: began, ended: time.Now(), lists: l.source.ListVersion()}
 
 	if len(l.source.Files) == 0 { // the scan of a cluster becomes too old for any page
 		time.AfterFunc(maxPageAge, entry.expire)

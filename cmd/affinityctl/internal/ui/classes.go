@@ -2,117 +2,24 @@ package ui
 
 import (
 	"slices"
-	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-	"sigs.k8s.io/yaml"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/workloads"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/describe"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/internal/scan"
+	"github.com/cozystack/affinityclass/cmd/internal/scan/inventory"
 )
 
-// This file builds the web UI pages about AffinityClasses.
-
-// class is an AffinityClass with the resources of the nodes that it can use.
-type class struct {
-	describe.Class
-	Bars []bar
-}
-
-func newClass(c describe.Class, all []nodes.Node) class {
-	usable := func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) && !c.Unusable[n.Name] }
-	return class{Class: c, Bars: resourceBars(all, usable)}
-}
-
-// NoUsableNode reports whether the class has nodes, but can use none of them.
-func (c *class) NoUsableNode() bool { return len(c.Nodes) > 0 && len(c.Unusable) == len(c.Nodes) }
-
-// SelectorText returns the selector of the class.
-func (c *class) SelectorText() string { return classes.SelectorText(&c.Class) }
-
-// Properties returns the properties that only some classes have.
-func (c *class) Properties() []output.Label { return classes.Properties(&c.Class) }
-
-// Example returns a Pod spec fragment that satisfies the class and tolerates the taints of its nodes.
-func (c *class) Example() string {
-	spec := map[string]any{}
-	if len(c.Selector) > 0 {
-		spec["nodeSelector"] = c.Selector
-	}
-	if len(c.Terms) > 0 {
-		spec["affinity"] = map[string]any{"nodeAffinity": map[string]any{
-			"requiredDuringSchedulingIgnoredDuringExecution": map[string]any{"nodeSelectorTerms": c.Terms}}}
-	}
-	if len(c.Tolerations) > 0 {
-		spec["tolerations"] = c.Tolerations
-	}
-	text, err := yaml.Marshal(spec)
-	if err != nil {
-		return err.Error()
-	}
-	return string(text)
-}
-
-// resourceBars returns the bars of CPU, memory and each extended resource, such as a GPU, summed over
-// the schedulable nodes that include selects.
-func resourceBars(list []nodes.Node, include func(*nodes.Node) bool) []bar {
-	extended := map[string]bool{}
-	for i := range list {
-		if list[i].Usage == nil {
-			continue
-		}
-		for name := range list[i].Usage.Allocatable {
-			if isExtendedResource(name) {
-				extended[name] = true
-			}
-		}
-	}
-
-	var bars []bar
-	for _, name := range append([]string{"cpu", "memory"}, sortedKeys(extended)...) {
-		var used, all resource.Quantity
-		for i := range list {
-			n := &list[i]
-			if n.Usage == nil || !n.Schedulable || !include(n) {
-				continue
-			}
-			used.Add(parseQuantityOrZero(n.Usage.Requested[name]))
-			all.Add(parseQuantityOrZero(n.Usage.Allocatable[name]))
-		}
-		if !all.IsZero() {
-			bars = append(bars, newBar(name, used.String(), all.String()))
-		}
-	}
-	return bars
-}
-
-// isExtendedResource reports whether a resource has a domain, as in nvidia.com/gpu. Built-in ones have none.
-func isExtendedResource(name string) bool { return strings.Contains(name, "/") }
-
-func parseQuantityOrZero(text string) resource.Quantity {
-	found, err := resource.ParseQuantity(text)
-	if err != nil {
-		return resource.Quantity{}
-	}
-	return found
-}
-
-// unreadKinds lists the kinds that a report lacks. Their counts are shown as unknown, not as 0.
-type unreadKinds []string
-
-// Lacks reports whether a kind was not read.
-func (u unreadKinds) Lacks(kind string) bool { return slices.Contains(u, kind) }
+// This file builds the pages about AffinityClasses from the reports of "affinityctl classes".
 
 type classesView struct {
 	links
-	Classes   []*class
-	Namespace *describe.Namespace // the selected one, or nil
-	Summary   string
-	Notes     []string
-	Map       zones
+	output.Listing // with a row for each of the Classes
+	Classes        []describe.Class
+	Map            zones
 }
 
 func queryClasses(req *viewRequest) (query, error) {
@@ -125,30 +32,29 @@ func fillClasses(req *viewRequest, q query) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	found.Classes = searchRows(req, found.Classes, func(c *describe.Class) string { return c.Name })
 
 	all, notes := readNodes(req)
-	v := &classesView{links: req.links(), Namespace: found.Namespace, Summary: found.Listing().Summary, Notes: slices.Concat(found.Notes, notes)}
-	for _, c := range searchRows(req, found.Classes, func(c *describe.Class) string { return c.Name }) {
-		v.Classes = append(v.Classes, new(newClass(c, all)))
-	}
+	v := &classesView{links: req.links(), Listing: found.Listing().Narrow(), Classes: found.Classes}
+	v.Notes = slices.Concat(v.Notes, notes)
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
 	return v, nil
 }
 
 type classView struct {
-	class
+	*classes.Detail
 	pages
-	unreadKinds
-	Map       zones
-	Occupancy *classes.Occupancy
-	UsableBy  []string // as in classes.Detail
-	Rows      []workloadRow
-	Summary   string
-	Problems  []string
+	Summary  string
+	Problems []string
+	Users    []classUser
+	Map      zones
 }
 
-// KnowsUsableBy reports whether UsableBy is complete, even if it is empty.
-func (v *classView) KnowsUsableBy() bool { return v.UsableBy != nil }
+// classUser is a workload that the report of a class names.
+type classUser struct {
+	scan.ClassUser
+	How string // how it uses the class
+}
 
 func queryClass(req *viewRequest) (query, error) {
 	namespace := req.namespace()
@@ -157,23 +63,31 @@ func queryClass(req *viewRequest) (query, error) {
 }
 
 func fillClass(req *viewRequest, q query) (any, error) {
-	// Read the workloads first, so that the class can be described from their scan. The page works without them. After an
-	// error, workloads is an empty report.
-	shown, workloadsErr := read[workloads.Report](req, releasesQuery(q.Namespace))
 	found, err := read[classes.Detail](req, q)
 	if err != nil {
 		return nil, err
 	}
 
 	all, notes := readNodes(req)
-	v := &classView{class: newClass(found.Class, all), Occupancy: found.Occupancy, UsableBy: found.UsableBy, unreadKinds: found.Unread, Problems: slices.Concat(found.Notes, notes)}
-	v.Summary = found.Listing().Summary
+	v := &classView{Detail: &found, Summary: found.Listing().Summary, Problems: slices.Concat(found.Notes, notes)}
 	v.Map = zoneMap(all, func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) })
 
-	if workloadsErr != nil {
-		v.Problems = append(v.Problems, "Could not read the workloads in this class: "+forPage(workloadsErr.Error()))
+	listed := sets.New[inventory.Object]()
+	add := func(how string, users ...scan.ClassUser) {
+		for _, user := range users {
+			listed.Insert(user.Object)
+			v.Users = append(v.Users, classUser{user, how})
+		}
 	}
-	v.Problems = append(v.Problems, shown.Notes...)
-	v.Rows, v.pages = paginate(req, workloadRows(&shown, workloads.Filter{Class: found.Name}))
+	if found.Usage != nil {
+		add("requires it", found.Usage.Workloads...)
+		add("prefers it as a default", found.Usage.Preferring...)
+	}
+	for _, h := range found.ByHand {
+		if !listed.Has(h.Object) {
+			add("selects its nodes by hand", scan.ClassUser{Object: h.Object, Readable: h.Object})
+		}
+	}
+	v.Users, v.pages = paginate(req, v.Users)
 	return v, nil
 }

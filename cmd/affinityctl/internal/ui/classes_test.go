@@ -43,28 +43,35 @@ func TestClassBadges_MarkTheDefault(t *testing.T) {
 	handler := serveSnapshot(t, taintedNodes)
 	for target, want := range map[string]int{"/": 1, "/classes": 1, "/classes/dc1": 1, "/classes/gpu": 0} {
 		page := call(handler, http.MethodGet, target, "", nil).Body.String()
-		if got := strings.Count(page, "cluster default"); got != want {
+		if got := strings.Count(page, "cluster default") + strings.Count(page, "(default)"); got != want {
 			t.Errorf("%s marks %d classes as the default, want %d: %s", target, got, want, page)
 		}
 	}
 }
 
-func TestClassCapacity_CountsOnlyUsableNodes(t *testing.T) {
-	handler := serveSnapshot(t, taintedNodes)
-	for target, want := range map[string]string{
-		"/": "731", "/classes": "731", "/classes/dc1": "731",
-		"/classes/gpu": "a taint that the class does not tolerate",
-	} {
-		text := markup.ReplaceAllString(call(handler, http.MethodGet, target, "", nil).Body.String(), " ")
-		if !strings.Contains(text, want) {
-			t.Errorf("%s lacks %q: %s", target, want, text)
+func TestClasses_FreeCapacityCountsOnlyUsableNodes(t *testing.T) {
+	page := call(serveSnapshot(t, taintedNodes), http.MethodGet, "/classes?namespace=shop", "", nil).Body.String()
+	if text := wordsOf(page); !strings.Contains(text, "cpu 731,") || !strings.Contains(text, "cpu 0,") {
+		t.Error(text)
+	}
+}
+
+func TestClass_ListsTheWorkloadsOfItsFilter(t *testing.T) {
+	handler := serveTwoPools(t, `{apiVersion: apps/v1, kind: Deployment, metadata: {name: picky, namespace: shop, uid: picky},
+  spec: {template: {spec: {nodeSelector: {zone: a}, containers: [{name: main, image: a}]}}}}`)
+	for _, target := range []string{"/classes/general", "/applications?class=general"} {
+		page := call(handler, http.MethodGet, target, "", nil).Body.String()
+		for name, want := range map[string]bool{"web": true, "picky": true, "db": false} {
+			if strings.Contains(page, "/applications/shop/deployment.apps/"+name) != want {
+				t.Errorf("%s: want a link to %s: %t: %s", target, name, want, wordsOf(page))
+			}
 		}
 	}
 }
 
 func TestClass_ShowsPodsOnItsNodes(t *testing.T) {
 	handler := serveSnapshot(t, taintedNodes)
-	for target, want := range map[string]string{"/classes/dc1": "Requests shop 1 none", "/classes/gpu": "No Pod runs on its nodes"} {
+	for target, want := range map[string]string{"/classes/dc1": "Requests shop 1 none", "/classes/gpu": "Pods on its nodes: none"} {
 		text := markup.ReplaceAllString(call(handler, http.MethodGet, target, "", nil).Body.String(), " ")
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
 			t.Errorf("%s lacks %q: %s", target, want, text)

@@ -2,10 +2,10 @@ package ui
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file builds the web UI page that lists recent denials and warnings.
@@ -14,6 +14,7 @@ type denialsView struct {
 	pages
 	Sections []denialSection
 	Notes    []string
+	Empty    string // replaces the Sections if there are none
 }
 
 type denialSection struct {
@@ -29,52 +30,19 @@ type denialGroup struct {
 	More    int // denials that Denials leaves out
 }
 
-// The indexes in denialSectionTitles. Each state has two sections: its denials at this index, and its warnings at
-// the next.
-const (
-	currentSection  = 0
-	unknownSection  = 2
-	resolvedSection = 4
-)
-
-var denialSectionTitles = []string{
-	"Current denials", "Current warnings",
-	"Denials that may be current", "Warnings that may be current",
-	"Resolved denials", "Resolved warnings",
+func queryDenials(req *viewRequest) (query, error) {
+	return queryIn(req.namespace(), newRequest("denials", denials.Run, denials.Options{Evaluate: true})), nil
 }
 
-// denialSectionOf returns the index of a denial's section in denialSectionTitles.
-func denialSectionOf(d *denials.Denial) int {
-	section := unknownSection
-	switch d.State {
-	case denials.Current:
-		section = currentSection
-	case denials.Resolved:
-		section = resolvedSection
+// denialNames returns the names by which a search finds a denial: NAMESPACE/NAME and KIND/NAME.
+func denialNames(d *denials.Denial) []string {
+	names := append([]string{d.Namespace + "/" + d.Release}, d.Objects...)
+	for _, object := range d.Objects {
+		_, name, _ := strings.Cut(object, "/")
+		names = append(names, d.Namespace+"/"+name)
 	}
-	if d.Verdict == review.Warned {
-		section++
-	}
-	return section
+	return names
 }
-
-// denialPath returns the page of the release or workload of a denial, or "" if neither exists.
-func denialPath(d *denials.Denial) string {
-	switch {
-	case d.ReleaseExists:
-		return applicationPath(d.Namespace, d.Release)
-	case d.Workload != nil:
-		return recordPath(d.Workload)
-	}
-	return ""
-}
-
-// denialsQuery returns the query for the denials of a namespace. If namespace is "", it covers all namespaces.
-func denialsQuery(namespace string) query {
-	return queryIn(namespace, newRequest("denials", denials.Run, denials.Options{Evaluate: true}))
-}
-
-func queryDenials(req *viewRequest) (query, error) { return denialsQuery(req.namespace()), nil }
 
 func fillDenials(req *viewRequest, q query) (any, error) {
 	found, err := read[denials.Report](req, q)
@@ -82,17 +50,15 @@ func fillDenials(req *viewRequest, q query) (any, error) {
 		return nil, err
 	}
 
-	v := &denialsView{Notes: found.AllNotes()}
+	v := &denialsView{Notes: found.AllNotes(), Empty: found.DescribeEmpty()}
 	matches := req.search()
-	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool {
-		return !matches(d.Namespace+"/"+d.Release) && !slices.ContainsFunc(d.Objects, matches)
-	})
+	all := slices.DeleteFunc(slices.Clone(found.Denials), func(d denials.Denial) bool { return !slices.ContainsFunc(denialNames(&d), matches) })
 	shown, pageLinks := paginate(req, denials.GroupByCause(all))
 	v.pages = pageLinks
 
 	// The groups are in the order of the sections, so a new section starts wherever the title changes.
 	for _, same := range shown {
-		title := denialSectionTitles[denialSectionOf(&same[0])]
+		title := same.Title()
 		if len(v.Sections) == 0 || v.Sections[len(v.Sections)-1].Title != title {
 			v.Sections = append(v.Sections, denialSection{Title: title})
 		}

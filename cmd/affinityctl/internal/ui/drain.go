@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,11 +13,6 @@ import (
 
 // This file builds the web UI page that simulates a node drain. For one node, the page shows the report of
 // "affinityctl drain". For several nodes or a class, it shows the maintenance plan of "affinityctl maintain".
-
-type drainView struct {
-	answerView
-	Before, After []bar // the requested resources of the other nodes; only for the drain of one node
-}
 
 // queryDrain asks for the drain of one node, or for a maintenance plan of several.
 func queryDrain(req *viewRequest) (query, error) {
@@ -58,7 +52,6 @@ func queryDrain(req *viewRequest) (query, error) {
 	return q, nil
 }
 
-// fillDrain runs the query of queryDrain, and returns the drainView.
 func fillDrain(req *viewRequest, q query) (any, error) {
 	switch q.Options.(type) {
 	case maintain.Options:
@@ -66,27 +59,17 @@ func fillDrain(req *viewRequest, q query) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &drainView{answerView: newAnswerView(req, q.subject, plan.Answer())}, nil
+		return newAnswerView(req, q.subject, plan.Answer()), nil
 
 	case drain.Options:
 		report, err := read[drain.Report](req, q)
 		if err != nil {
 			return nil, err
 		}
-		all, notes := readNodes(req)
-		req.warnings = append(req.warnings, notes...)
-
-		// An extra node without capacity carries the requests of the evicted Pods.
-		arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: report.Compare.DrainSized.Requests}}
-		remains := func(n *nodes.Node) bool { return n.Name != report.Candidate }
-		return &drainView{
-			answerView: newAnswerView(req, "", report.Answer()),
-			Before:     resourceBars(all, remains),
-			After:      resourceBars(append(slices.Clone(all), arrived), remains),
-		}, nil
+		return newAnswerView(req, "", report.Answer()), nil
 	}
 
 	// The form is empty. Reading its options shows whether the cluster is available.
 	_, err := read[nodes.Report](req, nodesQuery())
-	return &drainView{}, err
+	return answerView{}, err
 }

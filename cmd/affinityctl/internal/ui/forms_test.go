@@ -220,21 +220,6 @@ func TestForms_KeepTheirOptionsAfterAnError(t *testing.T) {
 	}
 }
 
-func TestImpact_ButtonSelectsTheChange(t *testing.T) {
-	handler := serveTwoPools(t)
-	const manifest = "&manifest={apiVersion: v1, kind: Namespace, metadata: {name: lab}}"
-	for form, want := range map[string]string{
-		"use=fields&what=label&of=fast-1&to=a%3Db&delete=yes" + manifest: "of labelling node fast-1",
-		"use=manifest&what=label&of=fast-1&to=a%3Db" + manifest:          "of applying Namespace lab",
-		"use=fields&what=label&of=&to=" + manifest:                       "of applying Namespace lab",
-	} {
-		page := submit(handler, "/impact", form).Body.String()
-		if !strings.Contains(page, want) || !strings.Contains(page, `value="label" selected`) || !strings.Contains(page, "{name: lab}}</textarea>") {
-			t.Errorf("%s: want %q, and all input: %s", form, want, page)
-		}
-	}
-}
-
 func TestImpact_StandardModeRemovesTheLabel(t *testing.T) {
 	for mode, want := range map[policy.Mode]string{
 		policy.Standard: "for standard mode: The change fails the check: 1 workload would be denied",
@@ -322,5 +307,14 @@ func TestPreview_NamesTheFirstFilterThatRulesOutANode(t *testing.T) {
 		if !strings.Contains(page, want) {
 			t.Errorf("want %q: %s", want, page)
 		}
+	}
+}
+
+func TestPreview_TableStartsWithThePodsThatFail(t *testing.T) {
+	const workload = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: many, namespace: shop},
+  spec: {replicas: 14, template: {spec: {nodeSelector: {pool: general}, containers: [{name: a, resources: {requests: {cpu: 2}}}]}}}}`
+	text := wordsOf(call(serveTwoPools(t), http.MethodGet, "/preview?manifest="+url.QueryEscape(workload), "", nil).Body.String())
+	if !strings.Contains(text, "Node many-12 many-13 many-0 ") {
+		t.Error(text)
 	}
 }

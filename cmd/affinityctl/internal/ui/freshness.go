@@ -28,6 +28,7 @@ const (
 type freshness struct {
 	began, ended time.Time
 	lists        listcache.Version
+	sentDryRuns  bool // see Request.sendsDryRuns
 }
 
 func (f freshness) took() time.Duration { return f.ended.Sub(f.began) }
@@ -48,7 +49,9 @@ func (f freshness) isStale(live bool) bool {
 		if !live {
 			return true
 		}
-		shortest = busyPause
+		if !f.sentDryRuns {
+			shortest = busyPause
+		}
 	}
 
 	longest := max(f.took(), refreshInterval-f.took()) // even the slowest command runs only half of the time

@@ -16,6 +16,8 @@ type httpError struct {
 	forbidden string
 	// missing is the object that does not exist, if that is the cause.
 	missing string
+	// dependsOnCluster is true for the error of a command, which a change in the cluster may end.
+	dependsOnCluster bool
 }
 
 func (f *httpError) Error() string { return f.why }

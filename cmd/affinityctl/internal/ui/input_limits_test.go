@@ -76,7 +76,7 @@ func TestInputLimits_ExpandingManifest(t *testing.T) {
 	pod := func(more string) string {
 		return `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c","args":[` + more + `"a"]}]}}`
 	}
-	const impact, preview = "/impact", "/preview?replicas=100"
+	const impact, preview = "/impact", "/preview?replicas=1000"
 	for _, tt := range []struct {
 		name       string
 		target     string
@@ -114,5 +114,20 @@ func TestPreview_LimitsReplicas(t *testing.T) {
 		if (status == http.StatusOK) != (tt.want == "") || !strings.Contains(body, tt.want) {
 			t.Errorf("%s: status %d, %.200q", tt.name, status, body)
 		}
+	}
+}
+
+func TestPreview_TakesAThousandPodsOfOrdinarySize(t *testing.T) {
+	deployment := func(variables int) string {
+		env := strings.Repeat(`{"name":"A","valueFrom":{"secretKeyRef":{"name":"settings","key":"a"}}},`, variables) + `{"name":"B"}`
+		return `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a","annotations":{"applied":"` + strings.Repeat(",", 5000) + `"}},
+			"spec":{"template":{"spec":{"containers":[{"name":"c","env":[` + env + `]},{"name":"d","env":[` + env + `]}]}}}}`
+	}
+	b := fileBackend(previewSnapshot)
+	if status, body := fetchJSON(b, "/preview?replicas=1000", deployment(56)); status != http.StatusOK {
+		t.Errorf("status %d, %.200q", status, body)
+	}
+	if status, body := fetchJSON(b, "/preview?replicas=1000", deployment(1000)); !strings.Contains(body, "Pods are too many") {
+		t.Errorf("a huge template: status %d, %.200q", status, body)
 	}
 }

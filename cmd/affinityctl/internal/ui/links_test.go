@@ -10,7 +10,7 @@ import (
 )
 
 // untidy adds to twoPools references to objects that have no page: a missing class, a denied Pod that was never created,
-// a Pod on a deleted node, and a Tenant without a namespace. It also has Pods for each count of the overview.
+// a Pod on a deleted node, a Pod whose owner is missing, and a Tenant without a namespace. It also has Pods for each count of the overview.
 const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, namespace: shop, uid: typo, annotations: {affinity.cozystack.io/class: fsat}},
   spec: {replicas: 1, template: {spec: {containers: [{name: main, image: typo}]}}}}
 ---
@@ -32,6 +32,9 @@ const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, n
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: orphan, namespace: shop}, spec: {nodeName: deleted, containers: [{name: main, image: a}]}, status: {phase: Running}}
 ---
+{apiVersion: v1, kind: Pod, metadata: {name: left, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: gone, uid: g, controller: true}]},
+  spec: {nodeName: general-1, containers: [{name: main, image: a}]}, status: {phase: Running}}
+---
 {apiVersion: v1, kind: Pod, metadata: {name: strays, namespace: shop, annotations: {affinity.cozystack.io/class: general}},
   spec: {nodeName: spare-1, containers: [{name: main, image: a}]}, status: {phase: Running}}`
 
@@ -44,7 +47,7 @@ func TestLinks_LeadToContent(t *testing.T) {
 		target := queue[0]
 		w := call(handler, http.MethodGet, target, "", nil)
 		_, content, _ := strings.Cut(w.Body.String(), "<main")
-		if w.Code != http.StatusOK || strings.Contains(content, "No workloads found") || strings.Contains(content, "No nodes match") {
+		if w.Code != http.StatusOK || strings.Contains(content, "No workloads ") || strings.Contains(content, "No nodes match") {
 			t.Errorf("%s, linked from %s: status %d: %s", target, sources[target], w.Code, wordsOf(content))
 		}
 
@@ -56,29 +59,67 @@ func TestLinks_LeadToContent(t *testing.T) {
 		}
 	}
 
-	if denials := call(handler, http.MethodGet, "/denials", "", nil).Body.String(); !strings.Contains(denials, `href="/applications/shop/-?workload=Deployment%2Ftypo"`) {
+	if denials := call(handler, http.MethodGet, "/denials", "", nil).Body.String(); !strings.Contains(denials, `href="/applications/shop/deployment.apps/typo"`) {
 		t.Errorf("a denied workload has no link: %s", denials)
 	}
 }
 
-func TestOverview_CountsMatchTheirLists(t *testing.T) {
+func TestLinks_KeepTheSelectedNamespace(t *testing.T) {
 	handler := serveTwoPools(t, untidy)
-	countLink := regexp.MustCompile(`<a href="([^"]*)"><strong>(\d+)</strong> ([^<]*)`)
-	for _, overview := range []string{"/", "/?namespace=shop"} {
-		page := call(handler, http.MethodGet, overview, "", nil).Body.String()
-		for _, label := range []string{"with Pending Pods", "Pod outside its class"} {
-			if !strings.Contains(page, label) {
-				t.Fatalf("%s lacks the count %q: %s", overview, label, wordsOf(page))
+	for _, target := range []string{
+		"/", "/applications", "/applications/shop/-", "/applications/shop/deployment/web", "/denials", "/classes", "/nodes", "/nodes/general-1", "/tenants", "/drain",
+	} {
+		page := call(handler, http.MethodGet, target+"?namespace=shop", "", nil).Body.String()
+		_, content, _ := strings.Cut(page, "<main")
+		for _, link := range pageLink.FindAllStringSubmatch(content, -1) {
+			if !strings.Contains(link[1], "namespace=") {
+				t.Errorf("%s links to %s", target, link[1])
 			}
 		}
+		if strings.Contains(content, "<form") && !strings.Contains(content, `name="namespace"`) {
+			t.Errorf("the form of %s drops the namespace", target)
+		}
+	}
+}
 
-		for _, match := range countLink.FindAllStringSubmatch(page, -1) {
-			want := fmt.Sprintf(`"count">%s workload`, match[2])
-			if strings.Contains(match[3], "outside") {
-				want = fmt.Sprintf(", %s of them outside", match[2])
-			}
-			if list := call(handler, http.MethodGet, html.UnescapeString(match[1]), "", nil).Body.String(); !strings.Contains(list, want) {
-				t.Errorf("%s %s leads to: %s", match[2], match[3], wordsOf(list))
+func TestOverview_CountsAreThoseOfStatus(t *testing.T) {
+	handler := serveTwoPools(t, untidy)
+	page := call(handler, http.MethodGet, "/", "", nil).Body.String()
+	_, checks, _ := strings.Cut(page, `id="checks"`)
+
+	counts := regexp.MustCompile(`<a(?: href="([^"]*)")?><strong>(\d+)</strong> \w+ ([^<]*)`).FindAllStringSubmatch(page, -1)
+	if len(counts) < 3 || counts[0][1] == "" {
+		t.Fatalf("the overview has the counts %q", counts)
+	}
+	for _, count := range counts {
+		link, number, words := count[1], count[2], count[3]
+		if !strings.Contains(checks, number+" "+words) {
+			t.Errorf("the check on the workloads does not say %s %s: %s", number, words, wordsOf(checks))
+		}
+		if link == "" {
+			continue
+		}
+		if list := call(handler, http.MethodGet, html.UnescapeString(link), "", nil).Body.String(); !strings.Contains(list, fmt.Sprintf(`"count">%s workload`, number)) {
+			t.Errorf("%s %s leads to: %s", number, words, wordsOf(list))
+		}
+	}
+}
+
+func TestSearch_SaysThatNothingMatches(t *testing.T) {
+	handler := serveTwoPools(t, untidy)
+	for _, target := range []string{"/applications", "/denials", "/tenants", "/classes", "/nodes"} {
+		if text := wordsOf(call(handler, http.MethodGet, target+"?search=nothing", "", nil).Body.String()); !strings.Contains(text, " match. Show all") {
+			t.Errorf("%s: %s", target, text)
+		}
+	}
+}
+
+func TestSearch_FindsAWorkloadByEachOfItsNames(t *testing.T) {
+	handler := serveTwoPools(t, untidy)
+	for _, target := range []string{"/applications", "/denials"} {
+		for _, name := range []string{"typo", "shop/typo", "deployment/typo"} {
+			if page := call(handler, http.MethodGet, target+"?search="+name, "", nil).Body.String(); !strings.Contains(page, "/deployment.apps/typo") {
+				t.Errorf("%s does not find %s: %s", target, name, wordsOf(page))
 			}
 		}
 	}

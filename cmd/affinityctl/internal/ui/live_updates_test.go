@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // parseUpdate returns the update in a line of an event stream, or false if the line has none.
@@ -104,11 +106,11 @@ func TestStream_PagesShareTheRunsOfASlowCommand(t *testing.T) {
 func TestStream_ReportsFailuresAndRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backend := newScriptedBackend(func(run int32, normal Result) Result {
-			return []Result{normal, {Error: "no connection"}, {Error: "not found", Missing: "Node a"}, normal}[run-1]
+			return []Result{normal, {Error: "--class: no connection"}, {Error: "not found", NotFound: &source.NotFoundError{Object: "Node a"}}, normal}[run-1]
 		})
 		got := keepOpen(t, newLiveHandler(backend), "/nodes", 3*quietPause+time.Second)
 
-		if len(got) != 4 || got[1] != (update{Lost: "no connection"}) || got[2].Deleted != "Node a" || got[3].HTML == "" {
+		if len(got) != 4 || got[1] != (update{Lost: "class: no connection"}) || got[2].Deleted != "Node a" || got[3].HTML == "" {
 			t.Errorf("%+v", got)
 		}
 	})
@@ -120,10 +122,12 @@ func TestErrorPage_RetriesWhatMayPass(t *testing.T) {
 		result  Result
 		retries bool
 	}{
-		"a missing permission": {"/nodes", Result{Forbidden: "nodes"}, true},
-		"a missing object":     {"/nodes?class=a", Result{Missing: "AffinityClass a"}, true},
-		"invalid input":        {"/nodes", Result{Error: "invalid"}, false},
-		"an unknown path":      {"/nowhere", Result{}, false},
+		"a missing permission":         {"/nodes", Result{Forbidden: "nodes"}, true},
+		"a missing object":             {"/nodes?class=a", Result{NotFound: &source.NotFoundError{}}, true},
+		"any other error of a command": {"/nodes", Result{Error: "the class has no nodes"}, true},
+		"a malformed manifest":         {"/nodes", Result{Error: "invalid", IsRejected: true}, false},
+		"an invalid field":             {"/drain?node=a&parallel=x", Result{}, false},
+		"an unknown path":              {"/nowhere", Result{}, false},
 	} {
 		handler := newLiveHandler(newScriptedBackend(func(int32, Result) Result { return tt.result }))
 		if page := call(handler, http.MethodGet, tt.target, "", nil).Body.String(); strings.Contains(page, "data-retry") != tt.retries {

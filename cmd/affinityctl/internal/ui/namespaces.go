@@ -75,7 +75,7 @@ func fillNamespaces(req *viewRequest, q query) (any, error) {
 
 	// Only a complete report shows that the other namespaces are not governed.
 	coversAllNamespaces := report.Namespace == ""
-	isComplete := coversAllNamespaces && evaluated(&report) && len(v.Unread) == 0
+	isComplete := coversAllNamespaces && report.IsEvaluated() && len(v.Unread) == 0
 	if isComplete {
 		for _, name := range req.access.Namespaces {
 			if !listed[name] && matchesSearch(name) {
@@ -94,7 +94,7 @@ func namespaceFindings(report *status.Report) (byNamespace map[string][]namespac
 	for _, c := range report.Checks {
 		for _, f := range c.Findings {
 			namespacesUnread := c.Name == "namespaces" && f.Result == status.Unknown
-			explainsEmptyReport := c.Name == "server" && !evaluated(report) // such as a server that is not installed
+			explainsEmptyReport := c.Name == "server" && !report.IsEvaluated() // such as a server that is not installed
 			switch {
 			case f.Object != nil && f.Object.Kind == state.Namespace.Kind:
 				byNamespace[f.Object.Name] = append(byNamespace[f.Object.Name], namespaceFinding{Finding: f})

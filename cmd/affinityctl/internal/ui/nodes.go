@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -36,6 +37,9 @@ func nodeBars(n *nodes.Node) []bar {
 	}
 	return bars
 }
+
+// isExtendedResource reports whether a resource has a domain, as in nvidia.com/gpu. Built-in ones have none.
+func isExtendedResource(name string) bool { return strings.Contains(name, "/") }
 
 // bar shows the requested share of a resource.
 type bar struct {

@@ -41,13 +41,16 @@ type previewView struct {
 	More      int // Pods that are not in the table
 }
 
-// maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
-// because the UI caches results and anyone who can send its user a link can trigger a preview.
-const maxPreviewEvaluations = 100_000
+// These limits are far below the command's defaults, because the UI caches results and anyone who can send its user a
+// link can trigger a preview.
+const (
+	maxPreviewEvaluations = 100_000   // Pods times nodes
+	maxPreviewValues      = 1_000_000 // in the specs of all Pods; an environment variable has about three
+)
 
 // queryPreview asks where a manifest, or an existing Pod or Machine, could be scheduled.
 func queryPreview(req *viewRequest) (query, error) {
-	options := preview.Options{Explain: true, Profile: string(placement.KubeScheduler), MaxEvaluations: maxPreviewEvaluations}
+	options := preview.Options{Explain: true, Profile: string(placement.KubeScheduler), MaxEvaluations: maxPreviewEvaluations, MaxValues: maxPreviewValues}
 	hasManifest := req.field("manifest") != ""
 	object := req.field("object")
 
@@ -93,10 +96,15 @@ func fillPreview(req *viewRequest, q query) (any, error) {
 	subject := "Preview of " + cmp.Or(req.field("object"), describeManifest(q.Stdin))
 	v := &previewView{answerView: newAnswerView(req, subject, report.Answer())}
 
-	// The table has a row for each node, and a column for each Pod that would be created.
+	// The table has a row for each node, and a column for each Pod that would be created. It has room only for some, so
+	// it starts with those that fail.
 	pods := slices.DeleteFunc(slices.Clone(report.Items), func(item preview.Item) bool { return item.IsWorkload || item.Rejected != "" })
+	worstFirst := []placement.Verdict{placement.Unsatisfiable, placement.NoCapacity, placement.MayFit, placement.Fits}
+	slices.SortStableFunc(pods, func(a, b preview.Item) int {
+		return slices.Index(worstFirst, a.Verdict) - slices.Index(worstFirst, b.Verdict)
+	})
 	v.Columns, v.More = firstRows(pods, maxColumns)
-	v.Rows, v.NodePages = paginateBy(req, "node-page", rankedRows(v.Columns))
+	v.Rows, v.NodePages = paginateBy(req, "node-page", pageSize, rankedRows(v.Columns))
 	for n := range v.Rows {
 		v.Rows[n].Cells = make([]cell, len(v.Columns))
 	}

@@ -28,7 +28,6 @@ var assets embed.FS
 // executed, because bindTemplates could not clone them afterwards.
 var parsedTemplates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		// Text.
 		"age":              output.Age,
 		"bars":             nodeBars,
 		"capitalize":       capitalize,
@@ -36,7 +35,9 @@ var parsedTemplates = sync.OnceValue(func() *template.Template {
 		"explainForbidden": explainForbidden,
 		"firstListed":      func(names []string) []string { return names[:min(len(names), output.MaxListed)] },
 		"forPage":          forPage,
+		"heading":          func(column string) string { return capitalize(strings.ToLower(column)) },
 		"join":             strings.Join,
+		"path":             path,
 		"plural":           output.Plural,
 		"shortSource":      shortSource,
 		"some":             output.JoinShort,
@@ -47,12 +48,6 @@ var parsedTemplates = sync.OnceValue(func() *template.Template {
 		"verdicts":         func() []review.Kind { return verdicts },
 		"ways":             output.DescribeWays,
 		"words":            strings.Fields,
-
-		// Links.
-		"applicationPath": applicationPath,
-		"denialPath":      denialPath,
-		"path":            path,
-		"workloadPath":    workloadPath,
 	}).Funcs(requestFuncs(nil)).ParseFS(assets, "assets/*.html"))
 })
 
@@ -68,7 +63,8 @@ func bindTemplates(req *viewRequest) *template.Template {
 // functions, because a nested template cannot reach the data of its page.
 func requestFuncs(req *viewRequest) template.FuncMap {
 	return template.FuncMap{
-		"actionFor": req.actionFor, "classPath": req.classPath, "namespacePath": req.namespacePath, "nodePath": req.nodePath,
+		"actionFor": req.actionFor, "linkTo": req.linkTo, "classPath": req.classPath, "denialPath": req.denialPath,
+		"namespacePath": req.namespacePath, "nodePath": req.nodePath, "releasePath": req.releasePath, "workloadPath": req.workloadPath,
 		"classChoices": req.classChoices, "nodeChoices": req.nodeChoices, "taintChoices": req.taintChoices,
 	}
 }
@@ -117,8 +113,8 @@ type links struct {
 	form   url.Values // the query, and the manifest that it refers to
 }
 
-// Sent reports whether the request has a field, even an empty one.
-func (l links) Sent(name string) bool { return l.form.Has(name) }
+// HasManifestForm reports whether the user has submitted the form for a manifest, even an empty one.
+func (l links) HasManifestForm() bool { return l.form.Has("manifest") || l.form.Has("submission") }
 
 // OtherFields returns the parameters of the URL except the namespace, for a form that must pass them on.
 func (l links) OtherFields() url.Values {
@@ -129,12 +125,6 @@ func (l links) OtherFields() url.Values {
 		}
 	}
 	return fields
-}
-
-// To returns the path of another view, with the selected namespace.
-func (l links) To(parts ...string) string {
-	selected := l.Has("namespace")
-	return withNamespace(path(parts...), selected)
 }
 
 // withNamespace returns a path with a namespace parameter, unless namespace is empty.
@@ -161,6 +151,9 @@ func (l links) NamespaceChoices() []string {
 
 // Limited reports whether the user may read only some namespaces.
 func (l links) Limited() bool { return l.access.Limited }
+
+// DefaultNamespace returns the namespace that a command uses if the form names none.
+func (l links) DefaultNamespace() string { return l.access.Default }
 
 // With returns the current URL with the given name and value pairs set. An empty value removes the
 // parameter.
@@ -209,16 +202,23 @@ func (p pages) Next() int {
 }
 
 // paginate returns the rows of the page that the request selects.
-func paginate[T any](req *viewRequest, all []T) ([]T, pages) { return paginateBy(req, "page", all) }
+func paginate[T any](req *viewRequest, all []T) ([]T, pages) {
+	return paginateBy(req, "page", pageSize, all)
+}
 
-// paginateBy is like paginate for a view that has several lists.
-func paginateBy[T any](req *viewRequest, parameter string, all []T) ([]T, pages) {
-	last := max(1, (len(all)+pageSize-1)/pageSize)
+// paginateBy is like paginate for a view that has several lists, or larger rows.
+func paginateBy[T any](req *viewRequest, parameter string, size int, all []T) ([]T, pages) {
+	last := max(1, (len(all)+size-1)/size)
 	page, _ := strconv.Atoi(req.FormValue(parameter)) // an invalid number selects the first page
 	page = min(max(page, 1), last)
 
-	rows := all[(page-1)*pageSize : min(page*pageSize, len(all))]
+	rows := all[(page-1)*size : min(page*size, len(all))]
 	return rows, pages{links: req.links(), Parameter: parameter, Page: page, Last: last, Count: len(all)}
+}
+
+// firstRows returns at most limit rows, and the number of rows that it left out.
+func firstRows[T any](all []T, limit int) ([]T, int) {
+	return all[:min(len(all), limit)], max(0, len(all)-limit)
 }
 
 // timestamp formats a time as the API does.

@@ -16,6 +16,8 @@ type Request struct {
 	Stdin     string
 
 	run func(context.Context, *source.Source) (output.Report, error)
+	// sendsDryRuns is set if the admission server logs each run, so a page must not repeat it for every change.
+	sendsDryRuns bool
 	// isFresh, if set, reports whether the command may reuse a scan that ran earlier.
 	isFresh func(freshness) bool
 }

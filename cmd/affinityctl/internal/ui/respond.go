@@ -123,26 +123,13 @@ type menuItem struct {
 }
 
 func (req *viewRequest) frame(form, body template.HTML) frame {
-	title := req.view.title
-	if name := cmp.Or(req.URL.Query().Get("workload"), req.PathValue("name")); name != "" && name != workloads.NoRelease {
-		title = name
-	}
-
-	// The menu keeps the namespace from the query string. It ignores a namespace in the path, because opening an
-	// application would otherwise narrow all other views to its namespace.
-	namespace := req.field("namespace")
-	if req.access.Limited {
-		// This user always needs a namespace, so one in the path counts too.
-		namespace = req.namespace()
-	}
-
 	return frame{
-		Title:     title,
+		Title:     cmp.Or(strings.TrimPrefix(req.PathValue("name"), workloads.NoRelease), req.view.title),
 		Of:        req.Subject,
 		At:        req.at.Format(time.TimeOnly),
 		AgeMillis: req.ageMillis(),
-		Views:     menuItems(req.URL.Path, namespace, req.access),
-		Sum:       contentHash(body),
+		Views:     menuItems(req.URL.Path, req.selectedNamespace(), req.access),
+		Sum:       contentHash(form + body),
 		Live:      !req.Static,
 		Form:      form,
 		Content:   body,
@@ -171,18 +158,19 @@ func menuItems(at, namespace string, user access) []menuItem {
 // writeFormError responds with the view's form as it was submitted, and the error below it.
 func (req *viewRequest) writeFormError(w http.ResponseWriter, failure error) {
 	form, formErr := req.render(req.view.template+"-form", req.links())
-	body, bodyErr := req.render("form-error", req.newFault(failure))
+	f := req.newFault(failure)
+	body, bodyErr := req.render("form-error", f)
 
 	hasForm := form != "" && formErr == nil && bodyErr == nil
 	wantsHTML := strings.Contains(req.Header.Get("Accept"), "text/html")
 	wasSubmitted := len(req.Form) > 0
 	page := req.frame(form, body)
 	if !hasForm || !wantsHTML || !wasSubmitted {
-		req.writeFault(w, req.Request, statusOf(failure), req.newFault(failure), page.Views)
+		req.writeFault(w, req.Request, statusOf(failure), f, page.Views)
 		return
 	}
 
-	page.Live, page.Retry = false, req.mayPass(req.Request, statusOf(failure))
+	page.Live, page.Retry = false, req.mayPass(f, statusOf(failure))
 	req.write(w, statusOf(failure), page)
 }
 
@@ -236,11 +224,14 @@ func (req *viewRequest) writeJSON(w http.ResponseWriter) {
 type fault struct {
 	Message     string
 	Explanation string // of the missing RBAC permission, if that is the cause
+
+	dependsOnCluster bool
 }
 
 func (req *viewRequest) newFault(err error) fault {
 	f := fault{Message: err.Error()}
 	failure, ok := errors.AsType[*httpError](err)
+	f.dependsOnCluster = ok && failure.dependsOnCluster
 	switch {
 	case !ok || failure.forbidden == "":
 	case failure.forbidden == "namespaces" && req.view.namespaced && req.namespace() != "":
@@ -266,17 +257,14 @@ func (s *server) writeFault(w http.ResponseWriter, r *http.Request, status int, 
 		http.Error(w, f.Message, status)
 		return
 	}
-	retries := r.Method == http.MethodGet && s.mayPass(r, status)
+	retries := r.Method == http.MethodGet && s.mayPass(f, status)
 	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menu, Retry: retries, Content: body})
 }
 
-// mayPass reports whether the same request may succeed later: once the cluster is back, the user has the permission,
-// or the object exists.
-func (s *server) mayPass(r *http.Request, status int) bool {
+// mayPass reports whether the same request may succeed later.
+func (s *server) mayPass(f fault, status int) bool {
 	isTemporary := status >= http.StatusBadGateway || status == http.StatusTooManyRequests
-	isView := strings.HasPrefix(r.Pattern, http.MethodGet)
-	dependsOnCluster := isView && (status == http.StatusForbidden || status == http.StatusNotFound)
-	return !s.Static && (isTemporary || dependsOnCluster)
+	return !s.Static && (isTemporary || f.dependsOnCluster)
 }
 
 func (s *server) write(w http.ResponseWriter, status int, f frame) {

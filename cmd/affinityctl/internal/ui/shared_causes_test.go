@@ -68,7 +68,7 @@ func TestViews_AdviseNoFlag(t *testing.T) {
 	commands := regexp.MustCompile(`(?s)<div class="code">.*?</div>|<textarea.*?</textarea>`)
 	flag := regexp.MustCompile(`.{0,80}[\s>(](--[a-z]|-[a-zA-Z]\b).{0,40}`)
 	for _, target := range []string{
-		"/", "/applications", "/applications/shop/-", "/denials", "/namespaces", "/tenants", "/classes", "/classes?namespace=lab", "/classes/dc1", "/nodes", "/nodes/n1",
+		"/", "/applications", "/applications/shop/-", "/applications/shop/deployment/bad0", "/denials", "/namespaces", "/tenants", "/classes", "/classes?namespace=lab", "/classes/dc1", "/nodes", "/nodes/n1",
 		"/drain?node=n1", "/drain?class=dc1", "/preview?object=deployment/good0&namespace=shop",
 		taintNode, "/impact?what=label&of=n1&to=zone-", "/impact?what=class&of=dc1&to=zone%3Ddc3",
 	} {

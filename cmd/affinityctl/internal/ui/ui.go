@@ -2,7 +2,9 @@
 // turns a URL into typed options for a command, and renders the command's report with a template.
 // A client that accepts JSON gets what the command prints with -o json.
 //
-// The UI only reads. Names that come from users or clusters are always rendered as text.
+// The UI changes nothing in the cluster. Names that come from users or clusters are always rendered as text.
+//
+// assets/idiomorph.min.js is the unmodified Idiomorph 0.8.0 from npm, whose licence is Zero-Clause BSD.
 package ui
 
 import (
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source/listcache"
 )
 
@@ -36,8 +39,10 @@ type Result struct {
 	Code   int           // the command's exit status
 	// Forbidden is the resource that the user may not read, if the command failed for that reason.
 	Forbidden string
-	// Missing is the object that does not exist, if the command failed for that reason.
-	Missing string
+	// NotFound is set if the command failed because its object does not exist.
+	NotFound *source.NotFoundError
+	// IsRejected is true if the command has not run, because the manifest is malformed or too large.
+	IsRejected bool
 
 	lists      listcache.Version // that the command has read
 	reusedScan *freshness        // of the earlier scan that the report is built from, if any

@@ -312,7 +312,7 @@ func TestViews_ShowNotesOfAllQueries(t *testing.T) {
 	}}
 	handler := newTestHandler(t, source)
 	for target, kinds := range map[string][]string{
-		"/nodes/a": {"Pods"}, "/classes/dc1": {"Pods", "Tenants"}, "/denials": {"Events"}, "/applications/shop/web": {"Pods", "Events"},
+		"/nodes/a": {"Pods"}, "/classes/dc1": {"Tenants"}, "/denials": {"Events"}, "/applications/shop/web": {"Pods"},
 	} {
 		body := call(handler, "GET", target, "", nil).Body.String()
 		for _, kind := range kinds {

@@ -24,6 +24,7 @@ func init() { // avoids an initialization cycle: the fill functions refer to vie
 		{path: "/{$}", menu: "Overview", title: "Overview", template: "overview", namespaced: true, query: queryStatus, fill: fillOverview},
 		{path: "/applications", menu: "Workloads", title: "Workloads", template: "applications", namespaced: true, query: queryApplications, fill: fillApplications},
 		{path: "/applications/{namespace}/{name}", title: "Workloads", template: "application", namespaced: true, query: queryApplication, fill: fillApplication},
+		{path: "/applications/{namespace}/{kind}/{name}", title: "Workloads", template: "workload", namespaced: true, query: queryWorkload, fill: fillWorkload},
 		{path: "/denials", menu: "Denials", title: "Denials", template: "denials", namespaced: true, query: queryDenials, fill: fillDenials},
 		{path: "/namespaces", menu: "Namespaces", title: "Namespaces", template: "namespaces", namespaced: true, query: queryStatus, fill: fillNamespaces},
 		{path: "/tenants", menu: "Tenants", title: "Tenants", template: "tenants", query: queryTenants, fill: fillTenants},

@@ -51,12 +51,9 @@ func TestViews_ShowWhatCommandsReport(t *testing.T) {
 			[]string{"shop deny unknown unknown", "without class settings sandbox"}, []string{"any"}},
 		{"denials are sorted into sections", "/denials", "denials", `{"denials":[{"message":"m4","verdict":"Denied","state":"Resolved"},{"message":"m3","verdict":"Denied","state":"Unknown"},
 			{"message":"m2","verdict":"Warned","state":"Current"},{"message":"m1","verdict":"Denied","state":"Current"}]}`,
-			[]string{"Current denials", "m1", "Current warnings", "m2", "Denials that may be current", "m3", "Resolved denials", "m4"}, []string{"Resolved warnings"}},
+			[]string{"Current denials", "m1", "Current warnings", "m2", "Recent denials whose state is unknown", "m3", "Resolved denials", "m4"}, []string{"Resolved warnings"}},
 		{"denials are searched by object", "/denials?search=Web", "denials", `{"denials":[{"message":"m1","objects":["Deployment/web"]},{"message":"m2","objects":["Deployment/db"]}]}`,
 			[]string{"m1"}, []string{"m2"}},
-		{"a Pending workload has the scheduler's reason", "/applications/shop/-?workload=Deployment/web", "workloads",
-			`{"workloads":[{"object":{"kind":"Deployment","namespace":"shop","name":"web"},"state":"Pending","pending":1,"unschedulable":"2 Insufficient cpu"}]}`,
-			[]string{"State Pending", "2 Insufficient cpu"}, nil},
 		{"the filter for a class shows who prefers it", "/applications?class=standard", "workloads", `{"workloads":[{"object":{"name":"w1"},"classes":["standard"]},
 			{"object":{"name":"w2"},"preferredDefault":{"class":"standard"}},{"object":{"name":"w3"},"classes":["gpu"]},{"object":{"name":"w4"}}]}`,
 			[]string{"2 workloads", "w1", "w2", "standard (preferred)"}, []string{"w3", "w4"}},
@@ -97,10 +94,14 @@ func TestViews_ViolationIsNotGreen(t *testing.T) {
 	const audited = `{apiVersion: v1, kind: Namespace, metadata: {name: lab, labels: {affinity.cozystack.io/enforce: audit}}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: strays, namespace: lab, annotations: {affinity.cozystack.io/class: general}},
-  spec: {nodeName: spare-1, nodeSelector: {pool: none}, containers: [{name: main, image: a}]}, status: {phase: Running}}`
+  spec: {nodeName: spare-1, nodeSelector: {pool: none}, containers: [{name: main, image: a}]}, status: {phase: Running}}
+---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: idle, namespace: shop, uid: idle}, spec: {replicas: 0, template: {spec: {containers: [{name: main, image: a}]}}}}`
 	handler := serveTwoPools(t, audited)
 	for target, isGreen := range map[string]bool{
-		"/applications?namespace=lab": false, "/applications/lab/-": false, "/applications/shop/-?workload=Deployment/db": true,
+		"/applications?namespace=lab": false, "/applications/lab/-": false, "/applications/lab/pod/strays": false,
+		"/applications/shop/deployment/db":   false, // its Pod is missing
+		"/applications/shop/deployment/idle": true,
 	} {
 		if page := call(handler, http.MethodGet, target, "", nil).Body.String(); strings.Contains(page, ` kept"`) != isGreen {
 			t.Errorf("%s: want green: %t: %s", target, isGreen, wordsOf(page))

@@ -33,8 +33,8 @@ func TestViews_DefaultInstallation(t *testing.T) {
 		capture       chromedp.Action[[]byte]
 		shows         []string
 	}{
-		{"overview", "/", chromedp.CaptureScreenshot(), []string{"4 Allowed", "1 Denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
-		{"", "/applications/shop/-?workload=Deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
+		{"overview", "/", chromedp.CaptureScreenshot(), []string{"1 workload blocked", "Pods allowed", "denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
+		{"", "/applications/shop/deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
 		{"", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", nil, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "cordon"}},
 		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "would go to"}},
 	} {

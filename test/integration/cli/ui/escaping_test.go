@@ -45,7 +45,7 @@ func TestEveryView_EscapesHostileNames(t *testing.T) {
 	at := startUI(t, "--snapshot", hostileFixture(t))
 	tab := openTab(t, screens[0])
 	base := logIn(t, tab, at)
-	for _, path := range []string{"/", "/namespaces", "/applications/analytics/-?workload=Deployment/crawler", "/nodes", "/nodes/fra1-b", "/applications", "/applications/tenant-acme/reports", "/classes", "/classes/frankfurt", "/denials",
+	for _, path := range []string{"/", "/namespaces", "/applications/tenant-acme-shop/deployment/checkout", "/nodes", "/nodes/fra1-b", "/applications", "/applications/tenant-acme/reports", "/classes", "/classes/frankfurt", "/denials",
 		"/preview?manifest=" + url.QueryEscape(strings.Replace(previewManifest, "tenant-acme", "sandbox", 1)), "/drain?node=fra1-b", "/drain?node=fra1-b,fra1-c", "/impact?what=label&of=fra1-b&to=topology.kubernetes.io/region%3Dams"} {
 		do(t, tab, chromedp.Navigate(base+appendToNames(url.QueryEscape(hostile)).Replace(path)))
 		whole := evaluate[string](t, tab, "document.documentElement.outerHTML")

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
 
 const (
 	shortFormButton    = `main form button`
-	manifestFormButton = `#manifest-form button:not([value=fields])`
+	manifestFormButton = `#manifest-form button`
 )
 
 func TestImpact_AnswersWhatWasEntered(t *testing.T) {
@@ -95,24 +96,41 @@ func TestImpact_KeepsTheManifest(t *testing.T) {
 	}
 }
 
-func TestImpact_KeepsTheFormThatWasNotSubmitted(t *testing.T) {
-	const manifest = "{apiVersion: v1, kind: Namespace, metadata: {name: analytics}}"
+// Both forms are filled in. The change of the short form is safe, and that of the manifest fails.
+func TestImpact_EnterSubmitsTheFormThatHasTheFocus(t *testing.T) {
+	const manifest = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: frankfurt}, spec: {nodeSelector: {disk: none}}}"
+	const shortAnswer, manifestAnswer = "labelling node fra1-a with rack=r1: The change is safe", "AffinityClass frankfurt: The change fails"
 	at := startUI(t, "--snapshot", fixtureFile(t))
 	tab := openTab(t, screens[0])
-	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/impact"), chromedp.Click(chromedp.CSS("details.ask summary")))
-	fill(t, tab, "[name=manifest]", manifest)
-	fill(t, tab, "[name=of]", "analytics")
-	fill(t, tab, "[name=to]", "deny")
+	base := logIn(t, tab, at)
 
-	follow(t, tab, shortFormButton)
-	if got := valueOf(t, tab, "[name=manifest]"); got != manifest {
-		t.Fatalf("after the short form, the manifest is %q", got)
+	open := func(field string) {
+		do(t, tab, chromedp.Navigate(base+"/impact?what=label&of=fra1-a&to=rack%3Dr1"), chromedp.Click(chromedp.CSS("details.ask summary")))
+		fill(t, tab, "[name=manifest]", manifest)
+		fill(t, tab, "#manifest-form [name=namespace]", "tenant-acme")
+		do(t, tab, chromedp.Focus(chromedp.CSS("main [name="+field+"]")))
+	}
+	for field, want := range map[string]string{"of": shortAnswer, "to": shortAnswer, "namespace": manifestAnswer, "delete": manifestAnswer} {
+		open(field)
+		if _, err := chromedp.RunResponse(tab, chromedp.KeyEvent(kb.Enter)); err != nil {
+			t.Fatalf("%s: %v", field, err)
+		}
+		assertShows(t, tab, "Enter in "+field, want)
+
+		// The answer must not stand below the input of the other form.
+		other := map[string]string{shortAnswer: "manifest", manifestAnswer: "of"}[want]
+		if left := valueOf(t, tab, "[name="+other+"]"); left != "" {
+			t.Errorf("after Enter in %s, the field %s has %q", field, other, left)
+		}
 	}
 
-	fill(t, tab, "[name=what]", "label")
-	follow(t, tab, manifestFormButton)
-	assertShows(t, tab, "the manifest", "applying Namespace analytics")
-	if got := valueOf(t, tab, "[name=what]") + " " + valueOf(t, tab, "[name=to]"); got != "label deny" {
-		t.Errorf("after the manifest, the short form has %q", got)
+	// In the other two fields, Enter starts a line or opens the list.
+	for _, field := range []string{"manifest", "what"} {
+		open(field)
+		evaluate[bool](t, tab, `window.addEventListener("submit", event => { event.preventDefault(); event.stopPropagation(); window.submitted = event.target.id; }, {capture: true}), true`)
+		do(t, tab, chromedp.KeyEvent(kb.Enter))
+		if form := evaluate[string](t, tab, `window.submitted ?? ""`); form == "manifest-form" || form != "" && field == "manifest" {
+			t.Errorf("Enter in %s submits %s", field, form)
+		}
 	}
 }

@@ -23,7 +23,7 @@ func logIn(t *testing.T, tab context.Context, at string) string {
 	return base
 }
 
-func TestFilter_KeyboardUpdatesURL(t *testing.T) {
+func TestFilter_WaitsForItsButton(t *testing.T) {
 	tab := openTab(t, screens[0])
 	do(t, tab, chromedp.Navigate(logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))+"/nodes"))
 	for range 40 { // tab to the class selector
@@ -32,9 +32,13 @@ func TestFilter_KeyboardUpdatesURL(t *testing.T) {
 			break
 		}
 	}
-	if _, err := chromedp.RunResponse(tab, chromedp.KeyEvent("f")); err != nil { // fast-disk
-		t.Fatal(err)
+	evaluate[bool](t, tab, `window.addEventListener("submit", () => { window.submitted = true; }), true`)
+	do(t, tab, chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent("f")) // fast-disk
+	if evaluate[bool](t, tab, `!!window.submitted || document.activeElement.name !== "class"`) {
+		t.Fatal("a key in the list has submitted the form")
 	}
+
+	follow(t, tab, "form.filter button")
 	if at, text := evaluate[string](t, tab, "location.search"), pageText(t, tab); !strings.Contains(at, "class=fast-disk") || !strings.Contains(text, "2 nodes") {
 		t.Errorf("at %s:\n%s", at, text)
 	}
@@ -52,8 +56,10 @@ func TestViews_FindAndOpenWorkloadWithoutRelease(t *testing.T) {
 	follow(t, tab, "form.filter button")
 	assertOmits(t, tab, "the search", "analytics/notebook")
 	follow(t, tab, "tbody th a")
-	assertShows(t, tab, "the workload", "State Blocked", "denied (FenceBroken) Denied Class frankfurt", "Current findings Deployment analytics/crawler is missing 2 Pods")
+	assertShows(t, tab, "the workload", "Deployment analytics/crawler: new Pods would be denied (FenceBroken)", "now: 2 Pods are missing", "Fix:")
 	assertOmits(t, tab, "the workload", "notebook")
+	follow(t, tab, ".up a")
+	assertOmits(t, tab, "the list of the namespace", "tenant-acme/reports")
 }
 
 func TestDrain_GroupsProblemsAndOffersOptions(t *testing.T) {

@@ -63,12 +63,12 @@ func TestViews_InstalledServer(t *testing.T) {
 			shows []string
 		}{
 			{"", []string{"Overview of tenant-acme", "tenant-acme/reports", "Mode deny", "Allowed classes fast-disk frankfurt"}},
-			{`main a[href*="/applications/tenant-acme/reports"]`, []string{"reports-5d8f-0", "Denied", "14 times"}},
+			{`main a[href*="/applications/tenant-acme/deployment.apps/reports"]`, []string{"new Pods would be denied", "Fix:", "1 of 3 Pods is Pending"}},
 			{`nav a[href*="/applications"]`, []string{"2 workloads", "tenant-acme/postgres"}},
 			{`nav a[href*="/denials"]`, []string{"Current denials", "tenant-acme/reports"}},
 			{`nav a[href*="/namespaces"]`, []string{"1 namespace,", "tenant-acme deny frankfurt fast-disk frankfurt"}},
-			{`nav a[href*="/classes"]`, []string{"Allowed in tenant-acme", "yes, default", "topology.kubernetes.io/region=fra"}},
-			{`main a[href*="/classes/frankfurt"]`, []string{"nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme/reports"}},
+			{`nav a[href*="/classes"]`, []string{"Namespace tenant-acme is in deny mode", "yes, default", "topology.kubernetes.io/region=fra"}},
+			{`main a[href*="/classes/frankfurt"]`, []string{"Selector: topology.kubernetes.io/region=fra", "tenant-acme/reports"}},
 		} {
 			if step.link != "" {
 				follow(t, tab, step.link)

@@ -19,9 +19,9 @@ var expectedViews = []struct {
 	path  string
 	shows []string
 }{
-	{"/", []string{"8 workloads, by the verdict", "5 Allowed 1 Warned 2 Denied", "Deployment analytics/crawler is missing 2 Pods: new Pods would be denied", "Deployment tenant-acme/reports: new Pods would be denied",
-		"gpu reserved 1 node, 1 ready cpu 14/16", "fra1-d cpu 88%", "webhook NotChecked"}},
-	{"/?namespace=analytics", []string{"Overview of analytics", "2 workloads, by the verdict", "1 Allowed 0 Warned 1 Denied", "Allowed classes frankfurt gpu", "Injection yes"}},
+	{"/", []string{"2 workloads blocked", "13 Pods allowed 1 Pod warned 3 Pods denied", "Deployment analytics/crawler is missing 2 Pods: new Pods would be denied", "Deployment tenant-acme/reports: new Pods would be denied",
+		"gpu reserved 1 node, 1 ready", "fra1-d cpu 88%", "webhook NotChecked"}},
+	{"/?namespace=analytics", []string{"Overview of analytics", "1 workload blocked 1 Pod allowed", "Allowed classes frankfurt gpu", "Injection yes"}},
 	{"/namespaces", []string{"analytics deny frankfurt frankfurt gpu yes log-shippers 1 workload would be denied", "tenant-globex warn amsterdam any except gpu reserved for other namespaces no", "sandbox standard none any except gpu reserved for other namespaces yes"}},
 	{"/nodes", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
 	{"/nodes?class=amsterdam&sort=cpu", []string{"4 nodes", "amsterdam"}},
@@ -29,13 +29,13 @@ var expectedViews = []struct {
 	{"/applications", []string{"8 workloads with 17 Pods", "tenant-acme/reports Deployment 3 Pending new Pods would be denied", "(FenceBroken) Denied on a node outside the class: 1 Pod frankfurt Report reports",
 		"analytics/notebook Deployment 1 Scheduled new Pods may stay Pending (MayStayPending) Allowed gpu"}},
 	{"/applications?verdict=Denied", []string{"2 workloads", "reports", "crawler"}},
-	{"/applications/tenant-acme/reports", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:"}},
-	{"/applications/tenant-acme/reports?workload=Deployment/reports", []string{"reports-5d8f-0", "outside its class", "frankfurt from the default class", "Fix:", "14 times"}},
-	{"/applications/analytics/-?workload=deployment/notebook", []string{"1 workload may be unable to restart. State Scheduled", "gpu from", "notebook-5d8f-0", "injected"}},
-	{"/classes", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region=fra", "disk=nvme", "(weight 50) Warn",
-		"Reserved: by taint dedicated=gpu:NoSchedule", "Spreads: over topology.kubernetes.io/zone (maxSkew 1, ScheduleAnyway)"}},
-	{"/classes/frankfurt", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
-	{"/classes/gpu", []string{"Namespaces that may use it analytics Requests", "analytics/notebook"}},
+	{"/applications/tenant-acme/reports", []string{"HelmRelease tenant-acme/reports", "tenant-acme/reports Deployment 3", "Fix:", "reports-5d8f-0", "outside its class", "frankfurt from the default class"}},
+	{"/applications/tenant-acme/deployment/reports", []string{"new Pods would be denied (FenceBroken)", "Fix: as an admin", "Or: set the class's selector", "now: 1 of 3 Pods is Pending", "└─ HelmRelease tenant-acme/reports"}},
+	{"/applications/analytics/deployment/notebook", []string{"new Pods may stay Pending", "only 2 free", "class: gpu", "notebook-5d8f-0", "injected: nodeSelector pool=gpu"}},
+	{"/classes", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region=fra", "disk=nvme", "amsterdam Warn 4 2 4", "prefers: disk=ssd (weight 50)",
+		"reserved: by taint dedicated=gpu:NoSchedule", "spreads: over topology.kubernetes.io/zone (maxSkew 1, ScheduleAnyway)"}},
+	{"/classes/frankfurt", []string{"Nodes: 7", "Selector: topology.kubernetes.io/region=fra", "Overlap: 1 node reserved by class gpu", "tenant-acme-shop/cart"}},
+	{"/classes/gpu", []string{"Usable by: 1 (analytics)", "analytics/notebook"}},
 	{"/tenants", []string{"tenant-acme-shop deny frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
 	{"/denials", []string{"Current denials", "tenant-acme/reports FenceBroken Denied", "14 times", "Deployment/reports", "Current warnings", "Resolved denials", "ContractBroken Denied Resolved"}},
 	{"/preview?manifest=" + url.QueryEscape(previewManifest), []string{"Deployment tenant-acme/search can run 3 Pods", "3 Pods of Deployment tenant-acme/search would go to", "chosen", "fra1-d"}},
@@ -129,4 +129,24 @@ func TestWorkloads_LongAnnotationFitsThePage(t *testing.T) {
 	do(t, tab, chromedp.Navigate(base+"/applications"))
 	assertShows(t, tab, "the list", long)
 	assertAccessible(t, tab, screens[0], "/applications")
+}
+
+func TestClasses_URLInADescriptionFitsThePage(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "long.yaml")
+	description := "https://example.com/" + strings.Repeat("x", 200)
+	class := "\n---\n{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: long}, spec: {description: '" + description + "', nodeSelector: {a: b}}}"
+	if err := os.WriteFile(file, []byte(fixtureText(t)+class), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	at := startUI(t, "--snapshot", file)
+	for _, s := range []screen{screens[0], screens[2]} {
+		tab := openTab(t, s)
+		base := logIn(t, tab, at)
+		for _, path := range []string{"/classes", "/classes?namespace=analytics", "/classes/long"} {
+			do(t, tab, chromedp.Navigate(base+path))
+			assertShows(t, tab, path, description)
+			assertAccessible(t, tab, s, path)
+		}
+	}
 }

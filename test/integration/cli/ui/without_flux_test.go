@@ -107,7 +107,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 	at := startUI(t, "--kubeconfig", cp.Kubeconfig())
 	tab := openTab(t, screens[0], "status of 400", "status of 404")
 	base := logIn(t, tab, at)
-	const workloadPage = "/applications/shop/-?workload="
+	const workloadPage = "/applications/shop/"
 
 	t.Run("every view", func(t *testing.T) {
 		for _, view := range []struct {
@@ -123,14 +123,14 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 				"shop/builder Deployment 1 Pending it has Pending Pods (PendingInClass) Allowed arm"}},
 			{"/applications?search=storefront", []string{"1 workload with 7 Pods"}},
 			{"/", []string{"Problems found: 1 workload would be denied, and 1 workload cannot schedule Pods", "shop/legacy", "shop/builder", "Fix:", "server OK", "gpu-a gpu 25%"}},
-			{workloadPage + "Deployment/web", []string{"Deployment shop/web", "Deployed by Helm release storefront", "dc1-a"}},
-			{workloadPage + "Deployment/legacy", []string{"State Blocked", "is missing 2 Pods", "Fix:", "Last denial"}},
-			{workloadPage + "Deployment/builder", []string{"arch=arm64:NoSchedule", "Fix:", "injected none"}},
+			{workloadPage + "Deployment/web", []string{"Deployment shop/web: new Pods would run", "now: 7 Pods are scheduled", "class: dc1"}},
+			{workloadPage + "Deployment/legacy", []string{"new Pods would be denied", "now: 2 Pods are missing", "Fix:"}},
+			{workloadPage + "Deployment/builder", []string{"arch=arm64:NoSchedule", "Fix:", "1 Pod is Pending"}},
 			{"/denials", []string{"Current denials", "Deployment/legacy", "Fix:"}},
 			{"/namespaces", []string{"shop deny"}},
 			{"/tenants", []string{"No Tenants found"}},
-			{"/classes", []string{"4 workloads, 9 Pods", "1 workload, 1 Pod"}},
-			{"/classes/gpu", []string{"nvidia.com/gpu 1/4", "tolerations: - effect: NoSchedule key: gpu", "shop/train"}},
+			{"/classes", []string{"dc1 Deny 1 4 9", "gpu Deny 1 1 1"}},
+			{"/classes/gpu", []string{"nvidia.com/gpu 1", "Tolerations: gpu", "shop/train"}},
 			{"/nodes", []string{"3 nodes", "nvidia.com/gpu 1/4"}},
 			{"/nodes/dc1-a", []string{"shop/db StatefulSet dc1 db-0 Allowed db-1 Allowed"}},
 			{"/preview?object=deployment/legacy&namespace=shop", []string{"Pod shop/legacy-0, shop/legacy-1: Unsatisfiable", "Fix:"}},
@@ -183,7 +183,7 @@ func TestViews_ClusterWithoutFlux(t *testing.T) {
 				shell(t, cp, change+" && kubectl delete pods -n shop --field-selector status.phase=Pending")
 			}
 			do(t, tab, chromedp.Navigate(base+workloadPage+workload))
-			awaitText(t, tab, "State Scheduled")
+			awaitText(t, tab, "new Pods would run", " scheduled")
 		}
 	})
 

@@ -28,6 +28,18 @@ func GroupByCause(all []Denial) []Group {
 	return groups
 }
 
+// Title names the state and the verdict of the group, as in "Current denials".
+func (g Group) Title() string {
+	kind := "denials"
+	if g[0].Verdict == review.Warned {
+		kind = "warnings"
+	}
+	if g[0].State == Current || g[0].State == Resolved {
+		return string(g[0].State) + " " + kind
+	}
+	return "Recent " + kind + " whose state is unknown"
+}
+
 // Points returns what the report says about each denial.
 func (g Group) Points() conclusion.Group { return output.MapSlice(g, Denial.point) }
 

@@ -18,10 +18,8 @@ func (r *Report) Listing() output.Listing {
 	list := output.Listing{
 		Header: []string{"NAMESPACE", "OBJECTS", "STATE", "VERDICT", "REASON", "COUNT", "AGE", "RELEASE", "FIRST SEEN", "LAST SEEN"},
 		Wide:   3, // only -o wide shows the last three columns
+		Empty:  r.DescribeEmpty(),
 		Notes:  r.AllNotes(),
-	}
-	if len(r.Notes) == 0 {
-		list.Empty = "No recent denials."
 	}
 
 	for _, group := range GroupByCause(r.Denials) {
@@ -31,6 +29,14 @@ func (r *Report) Listing() output.Listing {
 		list.Rows = append(list.Rows, rows...)
 	}
 	return list
+}
+
+// DescribeEmpty returns what the report says if it lists nothing. That is nothing if Events are missing from the input.
+func (r *Report) DescribeEmpty() string {
+	if len(r.Notes) > 0 {
+		return ""
+	}
+	return "No recent denials."
 }
 
 // AllNotes returns the Notes, and why the states are unknown.

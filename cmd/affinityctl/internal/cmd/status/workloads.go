@@ -28,7 +28,7 @@ func isTemplateResult(s *scan.ObjectResult) bool { return s.Path != "" }
 var results = map[diagnose.Severity]Result{diagnose.Note: Note, diagnose.Warning: Warning, diagnose.Problem: Problem}
 
 // checkWorkloads returns the check on the scanned workloads. It also fills the report's Records,
-// Conclusions, Pods, WorkloadsByVerdict and Blocked.
+// Conclusions, Pods, WorkloadsPending and Blocked.
 func (r *Report) checkWorkloads(scanned *scan.Scan, podsUnread bool) Check {
 	r.Records = scanned.Workloads
 	r.Conclusions = conclusion.List(scanned.Workloads)
@@ -65,7 +65,7 @@ func isDeniedNow(f Finding) bool {
 	return f.Reason == string(diagnose.ReasonPodsDenied) && !isOwnerless
 }
 
-// countVerdicts fills r.Pods and r.WorkloadsByVerdict.
+// countVerdicts fills r.Pods and r.WorkloadsPending.
 func (r *Report) countVerdicts(scanned *scan.Scan) {
 	for _, s := range scanned.Results {
 		isPod := !isTemplateResult(s) && s.Object.Kind == state.Pod.Kind
@@ -79,14 +79,10 @@ func (r *Report) countVerdicts(scanned *scan.Scan) {
 		}
 	}
 
-	r.WorkloadsByVerdict = map[review.Kind]int{}
 	for _, record := range scanned.Workloads {
-		switch {
-		case len(record.Results) == 0: // "affinityctl workloads" does not list it
-		case describe.CountsAsPending(record):
+		isListed := len(record.Results) > 0 // by "affinityctl workloads"
+		if isListed && describe.CountsAsPending(record) {
 			r.WorkloadsPending++
-		default:
-			r.WorkloadsByVerdict[describe.VerdictOf(record)]++
 		}
 	}
 }

@@ -191,10 +191,10 @@ func TestUI_FindingLinksToWorkload(t *testing.T) {
 func TestUI_ShowsPreferredDefault(t *testing.T) {
 	at, _ := startUI(t, "--snapshot", "internal/cases/testdata/why/preferred-default/snap.yaml")
 	for path, want := range map[string]string{
-		"/applications": "general</a> (preferred)",
-		"/applications/shop/-?workload=StatefulSet/db": "1 Pod, 1 outside the class",
-		"/classes":         "Preferred: as a default by 2 Pods",
-		"/classes/general": "Preferred: as a default by 2 Pods",
+		"/applications":                     "general</a> (preferred)",
+		"/applications/shop/statefulset/db": "1 Pod, 1 outside the class",
+		"/classes":                          "preferred: as a default by 2 Pods",
+		"/classes/general":                  "Preferred:</dt> <dd>as a default by 2 Pods",
 	} {
 		if page := fetchView(t, at, path); !strings.Contains(page, want) {
 			t.Errorf("%s lacks %q: %s", path, want, page)

@@ -133,7 +133,7 @@ status: {succeeded: 1, conditions: [{type: Complete, status: "True"}]}`
 
 	for path, want := range map[string]string{
 		"/applications": "migrate Job 0 NoPods it has finished, and creates no more Pods Unknown unknown",
-		"/classes/dc1":  "Workloads in this class None found in what could be read.",
+		"/classes/dc1":  "so the counts may be too low",
 	} {
 		if page := fetchView(t, at, path); !strings.Contains(wordsOf(page), want) || strings.Contains(page, `kept"`) {
 			t.Errorf("%s: want %q and nothing green: %s", path, want, wordsOf(page))

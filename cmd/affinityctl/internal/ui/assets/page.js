@@ -1,4 +1,4 @@
-// Optional enhancements: live updates, filters that apply on change, copy buttons and file upload.
+// Optional enhancements: live updates, copy buttons and file upload.
 // Every view also works without JavaScript.
 "use strict";
 document.documentElement.classList.add("scripted");
@@ -13,18 +13,54 @@ showScrollHints();
 window.addEventListener("resize", showScrollHints);
 view.addEventListener("toggle", showScrollHints, {capture: true}); // an open details element widens its table
 
-// replaceView replaces the view, and keeps the keyboard focus and the open details elements.
-const replaceView = ({sum, html}) => {
-  if (sum === view.dataset.sum) return;
-  const links = () => [...view.querySelectorAll("a, button, [tabindex]")];
-  const at = links().indexOf(document.activeElement);
-  const open = [...view.querySelectorAll("details")].map(each => each.open);
-  view.innerHTML = html;
-  view.dataset.sum = sum;
-  view.querySelectorAll("details").forEach((each, i) => { each.open = open[i] ?? each.open; });
-  showScrollHints();
-  if (at >= 0) links()[at]?.focus({preventScroll: true});
+const parse = html => new DOMParser().parseFromString(html, "text/html").body;
+
+// identifyItems gives a row, an entry or a link the same ID in two versions of the view, wherever it has moved.
+const identifyItems = (...versions) => {
+  const ids = new Map();
+  for (const version of versions) {
+    const seen = new Map();
+    for (const item of version.querySelectorAll("tr, li, article, .member, a[href]")) {
+      const label = item.getAttribute("href") ?? (item.querySelector("th, h3, .heading") ?? item.querySelector("a") ?? item.firstChild)?.textContent;
+      const name = [item.parentElement.closest("[id^=item-]")?.id, item.tagName, label].join(" ");
+      seen.set(name, (seen.get(name) ?? 0) + 1);
+
+      const key = `${name} ${seen.get(name)}`;
+      if (!ids.has(key)) ids.set(key, `item-${ids.size}`);
+      item.id = ids.get(key);
+    }
+  }
 };
+
+// updateView changes only the nodes that differ, so the others keep the focus, the selection and their open details.
+const updateView = fresh => {
+  const focused = view.contains(document.activeElement) ? document.activeElement : null;
+  identifyItems(view, fresh);
+  Idiomorph.morph(view, [...fresh.childNodes], {morphStyle: "innerHTML", ignoreActiveValue: true, callbacks: {beforeAttributeUpdated: name => name !== "open"}});
+  showScrollHints();
+
+  // A link is replaced if the heading of its entry has changed.
+  if (focused && focused !== document.activeElement) {
+    const same = focused.isConnected ? focused : [...view.querySelectorAll("a[href]")].find(link => link.href === focused.href);
+    same?.focus({preventScroll: true});
+  }
+};
+
+// updateOptions gives the lists of the form their present options, and keeps what the user has chosen.
+const updateOptions = fresh => fresh.querySelectorAll("select, datalist").forEach(list => {
+  const shown = document.querySelector(list.id ? `datalist#${list.id}` : `select[name=${list.name}]`);
+  const values = ({options}) => [...options].map(option => option.value).join("\n");
+  if (!shown || values(shown) === values(list)) return;
+
+  const chosen = shown.selectedOptions?.[0];
+  shown.replaceChildren(...list.options);
+  if (!chosen) return;
+  shown.value = chosen.value;
+  if (shown.selectedIndex < 0) { // the cluster no longer has it
+    shown.append(chosen);
+    shown.value = chosen.value;
+  }
+});
 
 // The age of the data is measured with this browser's clock, so that the banner needs nothing from the server.
 const maxAgeMillis = 30000;
@@ -104,7 +140,11 @@ const listen = () => {
     const update = JSON.parse(data);
     isConnected = true;
     failure = update.lost ? update : {};
-    if (update.html) replaceView(update);
+    if (update.html && update.sum !== view.dataset.sum) {
+      view.dataset.sum = update.sum;
+      updateView(parse(update.html));
+      updateOptions(parse(update.form ?? ""));
+    }
     if (update.at) showData(update);
     showFreshness();
   };
@@ -117,22 +157,23 @@ const startListening = () => {
 };
 
 // retry repeats the request of a page that shows an error, until the error has passed.
-let isEdited = false;
-document.addEventListener("input", () => { isEdited = true; });
 const retry = async () => {
   const text = document.hidden ? "" : await fetch(location.href, {headers: {Accept: "text/html"}}).then(response => response.text()).catch(() => "");
-  const fresh = new DOMParser().parseFromString(text, "text/html").getElementById("live");
-  if (!fresh || "retry" in fresh.dataset) {
-    if (fresh && fresh.textContent !== view.textContent) replaceView({sum: fresh.textContent, html: fresh.innerHTML}); // another error
-    setTimeout(retry, retryMillis);
-  } else if (!isEdited) {
-    location.reload(); // also restores the options of the form
-  } else {
-    replaceView({sum: fresh.dataset.sum, html: fresh.innerHTML});
-    showData(fresh.dataset);
-    state.textContent = `As of ${fresh.dataset.at}`;
-    if ("live" in fresh.dataset) startListening();
-  }
+  const page = parse(text), fresh = page.querySelector("#live");
+  if (!fresh) return setTimeout(retry, retryMillis);
+
+  const keepsFailing = "retry" in fresh.dataset;
+  const hasForm = [...document.forms].some(form => !view.contains(form));
+  if (!keepsFailing && !hasForm) return location.reload(); // the error page lacks the form of the view
+
+  view.dataset.sum = fresh.dataset.sum;
+  showData(fresh.dataset);
+  if (fresh.textContent !== view.textContent) updateView(fresh);
+  updateOptions(page);
+  if (keepsFailing) return setTimeout(retry, retryMillis);
+
+  state.textContent = `As of ${fresh.dataset.at}`;
+  if ("live" in fresh.dataset) startListening();
 };
 
 if ("live" in view.dataset) startListening();
@@ -140,9 +181,6 @@ if ("retry" in view.dataset) {
   state.textContent = "Trying again every few seconds";
   setTimeout(retry, retryMillis);
 }
-
-// Only the filters of lists apply on change. A prediction waits until its form is complete.
-document.querySelectorAll(".head .filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));
 
 // resetForm restores the values that belong to the page's result. A manifest is kept, because it may be unfinished.
 const resetForm = form => {
@@ -162,7 +200,7 @@ window.addEventListener("pageshow", ({persisted}) => {
 // sends the form, and then loads the page of the result. After an error, the form stays as it is.
 document.getElementById("manifest-form")?.addEventListener("submit", async event => {
   event.preventDefault();
-  const form = event.target, body = new URLSearchParams(new FormData(form, event.submitter));
+  const form = event.target, body = new URLSearchParams(new FormData(form));
   const response = await fetch(form.action, {method: "POST", body, headers: {Accept: "text/uri-list"}}).catch(() => null);
   if (response?.status === 201) return location.assign(response.headers.get("Location"));
 
