@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
 aggregationRule:
   clusterRoleSelectors:
     - matchLabels:
@@ -20,7 +20,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
     affinity.cozystack.io/owner-kinds: "true"
 rules:
   # The server reads the metadata of a Pod's owners. The kinds come from the chart values ownerKinds and
@@ -613,7 +613,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   # Viewers read the policy. With a RoleBinding, they can read only the namespaced kinds, such as the
@@ -39,7 +39,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   # Editors read HelmReleases, which may name the class of their Pods. Viewers may not, because the values
@@ -61,7 +61,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
 rules:
   # The groups in the chart value classReaders read the classes. Classes are cluster-scoped, so a
   # RoleBinding cannot grant this.
@@ -82,7 +82,7 @@ metadata:
   labels:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -6,7 +6,7 @@ metadata: {name: affinityclass, namespace: cozy-system}
 spec:
   interval: 1h
   url: https://git.example/team/affinityclass
-  ref: {tag: v0.17.0}
+  ref: {tag: v0.18.0}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: PackageSource
@@ -30,4 +30,4 @@ spec:
   components:
     affinity-webhook:
       values:
-        image: {repository: registry.example/team/affinity-webhook, tag: v0.17.0}
+        image: {repository: registry.example/team/affinity-webhook, tag: v0.18.0}

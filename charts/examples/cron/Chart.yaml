@@ -3,4 +3,4 @@ name: cron
 description: Example that applies its class to a CronJob and a Helm hook
 version: 0.1.0
 dependencies:
-  - {name: cozy-lib, version: 0.17.0}
+  - {name: cozy-lib, version: 0.18.0}

@@ -3,4 +3,4 @@ name: web
 description: Example that applies its class to all Pods, including those of hooks
 version: 0.1.0
 dependencies:
-  - {name: cozy-lib, version: 0.17.0}
+  - {name: cozy-lib, version: 0.18.0}

@@ -3,4 +3,4 @@ name: cozylib
 description: Renders each cozy-lib helper separately for tests, because a library chart cannot be rendered
 version: 0.1.0
 dependencies:
-  - {name: cozy-lib, version: 0.17.0}
+  - {name: cozy-lib, version: 0.18.0}

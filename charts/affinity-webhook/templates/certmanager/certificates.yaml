@@ -3,7 +3,7 @@ A long-lived CA signs short-lived serving certificates. With a self-signed servi
 each renewal would change the caBundle before the kubelet updates the mounted Secret, and every
 admission request in between would fail.
 */}}
-{{- if eq (include "affinity-webhook.certificateProvider" .) "cert-manager" }}
+{{- if eq .Values.certificates.provider "cert-manager" }}
 {{- /* lookup finds nothing offline (helm template, Argo CD), where the cluster's APIs are unknown. */}}
 {{- if not (.Capabilities.APIVersions.Has "cert-manager.io/v1") }}
 {{- if lookup "v1" "Namespace" "" "kube-system" }}

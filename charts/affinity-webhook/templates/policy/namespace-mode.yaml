@@ -129,14 +129,14 @@ spec:
         {{- include "affinity-webhook.exclusions" . | nindent 8 }}
     resourceRules:
       - apiGroups:
-          {{- ternary (list "" "apps" "batch") (list "*") (eq (toString .Values.gkeAutopilot) "true") | toYaml | nindent 10 }}
+          {{- ternary (list "" "apps" "batch") (list "*") .Values.gkeAutopilot | toYaml | nindent 10 }}
         apiVersions:
           - "*"
         operations:
           - CREATE
           - UPDATE
         resources:
-          {{- ternary (list "pods" "daemonsets" "deployments" "statefulsets" "cronjobs" "jobs") (list "*") (eq (toString .Values.gkeAutopilot) "true") | toYaml | nindent 10 }}
+          {{- ternary (list "pods" "daemonsets" "deployments" "statefulsets" "cronjobs" "jobs") (list "*") .Values.gkeAutopilot | toYaml | nindent 10 }}
         scope: Namespaced
       - apiGroups:
           - ""

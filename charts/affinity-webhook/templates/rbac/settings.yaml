@@ -1,5 +1,5 @@
 {{- /* Lets the leader write the ConfigMap in readers/settings.yaml. */}}
-{{- if include "affinity-webhook.publishesSettings" . }}
+{{- if .Values.publishSettings }}
 {{- $name := printf "%s-settings" (include "affinity-webhook.fullname" .) -}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,4 +1,4 @@
-{{- if eq (include "affinity-webhook.certificateProvider" .) "helm" }}
+{{- if eq .Values.certificates.provider "helm" }}
 {{- $certificates := include "affinity-webhook.helmCertificates" . | fromJsonArray }}
 {{- range $i, $suffix := list "" "-next" }}
 ---

@@ -1,5 +1,4 @@
-{{- $enabled := dig "enabled" true (.Values.resourceQuota | default dict) }}
-{{- if and $enabled (has .Values.priorityClassName (list "system-cluster-critical" "system-node-critical")) -}}
+{{- if and .Values.resourceQuota.enabled (has .Values.priorityClassName (list "system-cluster-critical" "system-node-critical")) -}}
 # GKE admits Pods of this PriorityClass only in a namespace that has a quota for it. The limit is
 # too high to reach, so that the quota never stops other Pods in the namespace.
 apiVersion: v1

@@ -33,7 +33,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
+        {{- include "affinity-webhook.overlay" (list dict .Values.podSecurityContext) | nindent 8 }}
       containers:
         - name: affinityctl
           image: {{ include "affinity-webhook.imageOf" (dict "root" . "image" .Values.ui.image) }}
@@ -71,7 +71,7 @@ spec:
           resources:
             {{- toYaml .Values.ui.resources | nindent 12 }}
           securityContext:
-            {{- include "affinity-webhook.securityContext" . | nindent 12 }}
+            {{- include "affinity-webhook.overlay" (list dict .Values.securityContext) | nindent 12 }}
           volumeMounts:
             - name: ca
               mountPath: /ca

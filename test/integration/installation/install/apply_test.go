@@ -111,7 +111,7 @@ func stored(t *testing.T, rendered *unstructured.Unstructured) *unstructured.Uns
 }
 
 func TestApply_SecondSyncFindsNoDifference(t *testing.T) {
-	const optionalObjects = "podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
+	const optionalObjects = "server.podLabels=false,policyReports=true,placementRecords.enabled=true,reviewRecords.enabled=true," +
 		"dashboard.enabled=true,platformNamespaces.labelKey=platform.example.org/tenant,ui.enabled=true,ui.from[0].ipBlock.cidr=192.0.2.0/24," +
 		"networkPolicy.enabled=true,networkPolicy.apiServer[0].ipBlock.cidr=192.0.2.0/24"
 	for way, flags := range map[string][]string{clientSide: nil, serverSide: {"--server-side", "--field-manager=platform"}} {
@@ -185,8 +185,8 @@ func TestApply_NoLeftoverDisablesEnforcement(t *testing.T) {
 		platformIsOff bool
 	}{
 		{values: "platformNamespaces.mode=audit", platformIsOff: true},
-		{values: "podLabels=false"},
-		{values: "podLabels=false,platformNamespaces.inject=true"},
+		{values: "server.podLabels=false"},
+		{values: "server.podLabels=false,platformNamespaces.inject=true"},
 		{values: "platformNamespaces.labelKey=,excludedNamespaces={by-platform}", platformIsOff: true},
 		{values: "previews.enabled=false,server.tenantSource=helmreleases,protectParentTenants=false,gkeAutopilot=true"},
 	}

@@ -43,8 +43,8 @@ func TestArgo_SampleClassesPrecedeWorkloads(t *testing.T) {
 
 // Each of these changes replaces the webhook configurations with others of another name.
 func TestArgo_PodsAreReviewedWhileConfigurationsAreReplaced(t *testing.T) {
-	render := func(chart string, values ...string) map[string]*unstructured.Unstructured {
-		rendered, err := platform.RenderedChart(t.Context(), chart, values, "webhook/mutating.yaml", "webhook/validating.yaml")
+	render := func(values ...string) map[string]*unstructured.Unstructured {
+		rendered, err := platform.RenderedChart(t.Context(), currentChart, values, "webhook/mutating.yaml", "webhook/validating.yaml")
 		objects.Must(t, err)
 		byName := map[string]*unstructured.Unstructured{}
 		for _, object := range rendered {
@@ -52,10 +52,9 @@ func TestArgo_PodsAreReviewedWhileConfigurationsAreReplaced(t *testing.T) {
 		}
 		return byName
 	}
-	handover, current, withLabelKey := render(handoverChart), render(currentChart), render(currentChart, "platformNamespaces.labelKey="+tenantLabel)
+	current, withLabelKey := render(), render("platformNamespaces.labelKey="+tenantLabel)
 
 	for change, states := range map[string][2]map[string]*unstructured.Unstructured{
-		"upgrade from 0.16.0": {handover, current}, "rollback to 0.16.0": {current, handover},
 		"add labelKey": {current, withLabelKey}, "remove labelKey": {withLabelKey, current},
 	} {
 		live, target := maps.Clone(states[0]), states[1]

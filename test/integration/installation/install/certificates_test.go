@@ -61,15 +61,8 @@ func injectNewCA(t *testing.T) []byte {
 	return ca.CertPEM()
 }
 
-func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
-	checkHelmKeepsInjectedBundle(t, previousChart, func(string) bool { return true })
-}
-
-// checkHelmKeepsInjectedBundle starts from a released chart. survivesUpgrade reports whether the configuration of an
-// entry has the same name in that chart. The injector fills the other entries after the upgrade.
-//
 // Without server-side apply, Helm patches objects as Helm 3 does.
-func checkHelmKeepsInjectedBundle(t *testing.T, released string, survivesUpgrade func(entry string) bool) {
+func TestCertManager_RenderNeverDiffersFromInjectedBundle(t *testing.T) {
 	for way, flag := range map[string]string{serverSide: "--server-side=true", clientSide: "--server-side=false"} {
 		t.Run(way, func(t *testing.T) {
 			if way == clientSide {
@@ -77,12 +70,12 @@ func checkHelmKeepsInjectedBundle(t *testing.T, released string, survivesUpgrade
 			}
 			u := newInstaller(t)
 			installCertManagerCRDs(t, u)
-			u.install(released, flag)
+			u.install(previousChart, flag)
 			injectNewCA(t)
 			ca := injectNewCA(t)
 			u.upgrade("--set=platformNamespaces.mode=warn")
 			for entry, bundle := range storedBundles(t) {
-				if way == serverSide && survivesUpgrade(entry) && !strings.Contains(bundle, string(ca)) {
+				if way == serverSide && !strings.Contains(bundle, string(ca)) {
 					t.Errorf("the upgrade from the released chart has removed the injected CA from %s", entry)
 				}
 			}

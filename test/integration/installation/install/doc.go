@@ -11,5 +11,5 @@
 //   - cert-manager: the test installs minimal CRDs, issues the Certificate and injects the CA.
 //     `make e2e-certmanager` tests the chart with cert-manager's real controllers.
 //
-// Each testdata/affinity-webhook-COMMIT.tgz is the output of `helm package` for the chart of that commit.
+// testdata/affinity-webhook-COMMIT.tgz is the output of `helm package` for the chart of the previous release.
 package install

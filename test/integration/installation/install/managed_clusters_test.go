@@ -71,7 +71,7 @@ func TestAKS_ItsNamespacesDoNotDependOnTheServer(t *testing.T) {
 
 func TestGKEAutopilot_ValueRemovesRejectedRules(t *testing.T) {
 	rejected := func(values ...string) (found []string) {
-		rendered, err := platform.RenderedChart(t.Context(), currentChart, append(values, "podLabels=false,platformNamespaces.labelKey=tenant"))
+		rendered, err := platform.RenderedChart(t.Context(), currentChart, append(values, "server.podLabels=false,platformNamespaces.labelKey=tenant"))
 		objects.Must(t, err)
 		var visit func(name string, value any)
 		visit = func(name string, value any) {

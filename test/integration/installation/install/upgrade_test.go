@@ -3,8 +3,12 @@ package install
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/cozystack/affinityclass/test/framework/harness/objects"
 	"github.com/cozystack/affinityclass/test/framework/harness/podstream"
@@ -37,63 +41,74 @@ func stopServer(u *installer) { objects.Must(u.t, cp.Terminate(platform.Server))
 // Only one replica runs at a time, so each change of the server is also an outage. TestRollout_UpgradeAndRollback, in
 // availability/fault, runs old and new replicas side by side.
 func TestUpgrade_FromReleasedServer(t *testing.T) {
-	old := releaseIn(t, previousCheckoutEnv)
-	u := old.start(t)
-	upgradeThroughOutage(t)
-	old.restore(u)
-
-	// The reserved class is deleted after the server has stopped, so no webhook may be left then.
-	u.shell("helm uninstall " + platform.Server)
-}
-
-// releasedVersion holds the paths of the chart and the server of a release.
-type releasedVersion struct{ chart, server string }
-
-// releaseIn returns the release in the checkout that an environment variable names. It skips the test without one.
-func releaseIn(t *testing.T, variable string) releasedVersion {
-	t.Helper()
-	checkout := os.Getenv(variable)
+	checkout := os.Getenv(previousCheckoutEnv)
 	if checkout == "" {
-		t.Skipf("NOT RUN: %s is not set; run make test-upgrade", variable)
+		t.Skipf("NOT RUN: %s is not set; run make test-upgrade", previousCheckoutEnv)
 	}
-	return releasedVersion{chart: filepath.Join(checkout, "charts", platform.Server), server: filepath.Join(checkout, "bin", platform.Server)}
-}
+	runReleasedServer := func() {
+		runProgram(t, filepath.Join(checkout, "bin", platform.Server))
+		connectService(t)
+		finishRollout(t)
+	}
 
-// start installs the release without values, runs its server, and creates the objects that defaultProbes need.
-func (r releasedVersion) start(t *testing.T) *installer {
-	t.Helper()
 	u := newInstaller(t)
-	u.install(r.chart, helmProvider)
-	finishRollout(t)
-	runProgram(t, r.server)
-	connectService(t)
+	u.install(filepath.Join(checkout, "charts", platform.Server), helmProvider)
+	runReleasedServer()
 	u.createEventually(podstream.Manifests + "---" + unlabelledNamespace)
 	createReservedClass(t, u)
-	u.kubectl("wait", "--for=create", "namespaceaffinity/namespace", "--namespace=unlabelled", "--timeout=2m")
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-	podstream.WaitUntilEnforced(t, cluster.Client, defaultProbes())
-	return u
-}
 
-// upgradeThroughOutage upgrades the chart, stops the released server, and starts the current one.
-func upgradeThroughOutage(t *testing.T) {
-	t.Helper()
 	checkUnderLoad(t, "the new chart with the old server", defaultProbes(), func(u *installer) { u.upgrade(resetThenReuse) })
 	checkOutage(t, "the new chart with no server", stopServer)
 	checkOutage(t, "the new server starts", func(*installer) { startServer(t) })
 	finishRollout(t)
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
-}
 
-// restore rolls the chart back, and replaces the current server with the released one.
-func (r releasedVersion) restore(u *installer) {
-	t := u.t
-	t.Helper()
 	checkUnderLoad(t, "the old chart with the new server", defaultProbes(), rollBack)
 	stopServer(u)
-	runProgram(t, r.server)
-	connectService(t)
-	finishRollout(t)
+	runReleasedServer()
 	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
 	podstream.WaitUntilEnforced(t, cluster.Client, defaultProbes())
+
+	// The reserved class is deleted after the server has stopped, so no webhook may be left then.
+	u.shell("helm uninstall " + platform.Server)
+}
+
+// Flux rolls back by an upgrade to the previous chart, which then checks what the current chart has installed.
+func TestUpgrade_PodsWaitThroughoutAnOutage(t *testing.T) {
+	u := startDefaultInstallation(t, previousChart)
+	podstream.WaitUntilPodsWouldWait(t, cluster.Client, "unlabelled")
+	stopServer(u)
+
+	checkOutage(t, "upgrade", func(u *installer) { u.upgrade(resetThenReuse) })
+	checkOutage(t, "rollback by an upgrade", func(u *installer) {
+		u.shell("helm upgrade " + platform.Server + " " + previousChart + " " + resetThenReuse)
+	})
+
+	u.shell("helm uninstall " + platform.Server)
+}
+
+func TestUpgrade_RefusesToSkipAMinorVersion(t *testing.T) {
+	u, dir := newInstaller(t), t.TempDir()
+	u.shell("helm package $CHART --version=0.1.0 --destination=" + dir + " && helm package $CHART --version=0.3.0 --destination=" + dir)
+	u.install(filepath.Join(dir, platform.Server+"-0.1.0.tgz"), helmProvider, noCRDs)
+
+	out, err := u.try("", "helm", "upgrade", platform.Server, filepath.Join(dir, platform.Server+"-0.3.0.tgz"), resetThenReuse)
+	if err == nil || !strings.Contains(out, "First install version 0.2 ") {
+		t.Errorf("got %v, want a refusal that names version 0.2", err)
+	}
+}
+
+func TestUpgrade_ReuseValuesKeepsTheServer(t *testing.T) {
+	u := newInstaller(t)
+	installCertManagerCRDs(t, u)
+	u.install(previousChart, "--values=testdata/existing-values.yaml", noCRDs)
+	before := get(t, platform.Server, &appsv1.Deployment{}).Spec
+
+	u.upgrade(reuse, `--set-json=extraOwnerKinds=[{"group":"example.com","resources":["gadgets"]}]`)
+	if diff := cmp.Diff(before, get(t, platform.Server, &appsv1.Deployment{}).Spec); diff != "" {
+		t.Errorf("the upgrade changed the Deployment (-before +after):\n%s", diff)
+	}
+	// The values replace ownerKinds with widgets, which must not remove the built-in kinds.
+	checkCanGet(t, "gadgets.example.com", "widgets.example.com", "replicasets.apps", "services")
 }

@@ -28,7 +28,7 @@ func TestWait_NoValueLeavesPodsUnmarked(t *testing.T) {
 	// An ordinary run turns these values off together, and a long one also tries each alone.
 	lessWork := []string{
 		"", "server.podLabels=false,gkeAutopilot=true,platformNamespaces.inject=false,reservedNodes.mode=off,excludedNamespaces={shop}",
-		"server.podLabels=false", "podLabels=false", "gkeAutopilot=true", "platformNamespaces.inject=false", "reservedNodes.mode=off",
+		"server.podLabels=false", "gkeAutopilot=true", "platformNamespaces.inject=false", "reservedNodes.mode=off",
 	}
 	lessWork = lessWork[:draws.Size(2, len(lessWork))]
 	scopes := []string{

@@ -28,8 +28,6 @@ const (
 	currentChart = "../../../../charts/affinity-webhook"
 	// previousChart is release 0.17.0.
 	previousChart = "../../../integration/installation/install/testdata/affinity-webhook-82301120.tgz"
-	// handoverChart is release 0.16.0, whose configurations have other names.
-	handoverChart = "../../../integration/installation/install/testdata/affinity-webhook-8886135e.tgz"
 
 	helm3Variable = "AFFINITYCLASS_TEST_HELM3"
 )
@@ -74,16 +72,14 @@ func switchEntries(t *testing.T, program string) {
 		})
 	}
 
-	for _, chart := range []string{previousChart, handoverChart} {
-		for _, values := range releasedValues {
-			t.Run("from "+filepath.Base(chart)+" with "+values, func(t *testing.T) {
-				r := w.installRelease(t, program, chart, values)
-				r.upgrade(values)
-				r.helm("rollback", name)
-				r.check(chart, values)
-				r.upgrade(values)
-			})
-		}
+	for _, values := range releasedValues {
+		t.Run("from the previous release with "+values, func(t *testing.T) {
+			r := w.installRelease(t, program, previousChart, values)
+			r.upgrade(values)
+			r.helm("rollback", name)
+			r.check(previousChart, values)
+			r.upgrade(values)
+		})
 	}
 }
 

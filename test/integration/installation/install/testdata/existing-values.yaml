@@ -1,4 +1,4 @@
-# Values that an administrator could have set for the chart of commit 6f4c39e.
+# Values that an administrator could have set for the previous release.
 image:
   repository: registry.example/team/affinity-webhook
   tag: v1

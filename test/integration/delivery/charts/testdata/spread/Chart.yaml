@@ -3,4 +3,4 @@ name: spread
 description: A Deployment that takes its spread from cozy-lib
 version: 0.1.0
 dependencies:
-  - {name: cozy-lib, version: 0.17.0}
+  - {name: cozy-lib, version: 0.18.0}
