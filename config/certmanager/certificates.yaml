@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 spec:
   isCA: true
   commonName: affinity-webhook-ca
@@ -34,6 +35,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 spec:
   secretName: affinity-webhook-tls
   duration: 720h
@@ -63,6 +65,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 spec:
   selfSigned: {}
 
@@ -76,6 +79,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 spec:
   ca:
     secretName: affinity-webhook-ca

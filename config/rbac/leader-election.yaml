@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 rules:
   # The first leader creates the Lease. RBAC cannot restrict this verb to one name.
   - apiGroups:
@@ -37,6 +38,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

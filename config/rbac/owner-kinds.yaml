@@ -7,6 +7,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 aggregationRule:
   clusterRoleSelectors:
     - matchLabels:
@@ -21,6 +22,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
     affinity.cozystack.io/owner-kinds: "true"
 rules:
   # The server reads the metadata of a Pod's owners. The kinds come from the chart values ownerKinds and
@@ -614,6 +616,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -8,4 +8,5 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 

@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 rules:
   # The leader publishes the server's settings.
   - apiGroups:
@@ -30,6 +31,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role

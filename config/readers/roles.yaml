@@ -7,6 +7,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   # Viewers read the policy. With a RoleBinding, they can read only the namespaced kinds, such as the
@@ -40,6 +41,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   # Editors read HelmReleases, which may name the class of their Pods. Viewers may not, because the values
@@ -62,6 +64,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 rules:
   # The groups in the chart value classReaders read the classes. Classes are cluster-scoped, so a
   # RoleBinding cannot grant this.
@@ -83,6 +86,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/name: affinity-webhook
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.18.0"
+    velero.io/exclude-from-backup: "true"
 spec:
   minAvailable: 1
   # An unready replica must not block a node drain.

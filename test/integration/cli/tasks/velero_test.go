@@ -25,7 +25,8 @@ const veleroAccount = "system:serviceaccount:velero:velero"
 var restoreOrder = []string{
 	"namespaces", "storageclasses", "persistentvolumeclaims", "serviceaccounts", "secrets", "configmaps", "pods", "replicasets.apps", "services",
 	"affinityclasses.cozystack.io", "affinityexemptions.cozystack.io", "clusters.postgresql.cnpg.io", "controllerrevisions.apps",
-	"deployments.apps", "helmreleases.helm.toolkit.fluxcd.io", "jobs.batch", "statefulsets.apps", "tenants.apps.cozystack.io",
+	"deployments.apps", "helmreleases.helm.toolkit.fluxcd.io", "jobs.batch", "mutatingwebhookconfigurations", "statefulsets.apps",
+	"tenants.apps.cozystack.io", "validatingadmissionpolicies", "validatingadmissionpolicybindings", "validatingwebhookconfigurations",
 }
 
 // veleroStandIn stands in for the velero commands of a page. Like Velero, it creates each object once, without its
@@ -74,7 +75,8 @@ func (v *veleroStandIn) backUp(s clusterShell, withClusterResources bool) {
 		var list unstructured.UnstructuredList
 		objects.Must(s.t, list.UnmarshalJSON(text))
 		v.backup[resource] = slices.DeleteFunc(list.Items, func(object unstructured.Unstructured) bool {
-			return hasFinished(object) || isClusterResource(object) && !withClusterResources
+			isExcluded := object.GetLabels()["velero.io/exclude-from-backup"] == "true"
+			return isExcluded || hasFinished(object) || isClusterResource(object) && !withClusterResources
 		})
 	}
 }
