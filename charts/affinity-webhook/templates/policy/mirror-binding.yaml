@@ -9,7 +9,8 @@ tenant's. With reservedNodes.mode: deny, it applies to every namespace that is n
 3. kube-scheduler reserves capacity on a Pod's nominated node. So tenants may not nominate.
 */}}
 {{- $name := printf "%s-mirror-binding" (include "affinity-webhook.fullname" .) -}}
-{{- $scopes := include "affinity-webhook.denyScopes" . | fromJson -}}
+{{- $scopes := dict -}}
+{{- range include "affinity-webhook.scopes" . | fromJsonArray }}{{ if .enforces }}{{ $_ := set $scopes .name .selector }}{{ end }}{{ end -}}
 {{- $everywhere := eq (include "affinity-webhook.reservedNodesMode" .) "deny" -}}
 {{- if $everywhere -}}
 {{- $_ := set $scopes "" (dict "matchExpressions" (include "affinity-webhook.exclusions" . | fromYamlArray) | toYaml) -}}

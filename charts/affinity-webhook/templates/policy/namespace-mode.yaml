@@ -17,7 +17,7 @@ The reason is therefore Forbidden, and a value with that word gets the fixed mes
 expression gives 422 too, so the list of classes is read only up to one name past its limit, which bounds the cost.
 */}}
 {{- $name := printf "%s-namespace-mode" (include "affinity-webhook.fullname" .) -}}
-{{- $modes := include "affinity-webhook.modes" . | fromYamlArray | toJson -}}
+{{- $modes := list "audit" "deny" "warn" | toJson -}}
 {{- $className := "'^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$'" -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -124,8 +124,7 @@ spec:
           operator: Exists
         - key: affinity.cozystack.io/enforce
           operator: NotIn
-          values:
-            {{- include "affinity-webhook.modes" . | nindent 12 }}
+          values: {{ $modes }}
         {{- include "affinity-webhook.exclusions" . | nindent 8 }}
     resourceRules:
       - apiGroups:

@@ -24,11 +24,16 @@ metadata:
 rules:
   # The server reads the metadata of a Pod's owners. The kinds come from the chart values ownerKinds and
   # extraOwnerKinds.
-  {{- range include "affinity-webhook.ownerKinds" . | fromYamlArray }}
+  {{- /* The built-in kinds are included whatever the values are. */}}
+  {{- $groups := dict "" (list "persistentvolumeclaims" "pods" "services") "networking.k8s.io" (list "ingresses") }}
+  {{- range concat (include "affinity-webhook.workloadKinds" . | fromYamlArray) (include "affinity-webhook.configuredOwnerKinds" . | fromYamlArray) }}
+  {{- $_ := set $groups .group (concat (get $groups .group | default list) .resources | uniq) }}
+  {{- end }}
+  {{- range $group, $resources := $groups }}
   - apiGroups:
-      - {{ .group | quote }}
+      - {{ $group | quote }}
     resources:
-      {{- toYaml (sortAlpha .resources) | nindent 6 }}
+      {{- toYaml (sortAlpha $resources) | nindent 6 }}
     verbs:
       - get
   {{- end }}

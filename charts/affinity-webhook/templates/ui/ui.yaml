@@ -36,7 +36,7 @@ spec:
         {{- include "affinity-webhook.overlay" (list dict .Values.podSecurityContext) | nindent 8 }}
       containers:
         - name: affinityctl
-          image: {{ include "affinity-webhook.imageOf" (dict "root" . "image" .Values.ui.image) }}
+          image: {{ include "affinity-webhook.image" (dict "root" . "image" .Values.ui.image) }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command:
             - /affinityctl
