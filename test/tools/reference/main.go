@@ -130,7 +130,6 @@ func printCRD(c crd) {
 var unlistedFields = map[string]string{
 	"spec.preferredNodeSelectorTerms[].preference": "It has the fields of `spec.nodeSelectorTerms[]`.",
 	"spec.podSelector.matchExpressions":            "They have the fields of a class's `matchExpressions`, without `Gt` and `Lt`.",
-	"status.outage":                                "Do not read its fields.",
 }
 
 func printFields(prefix string, parent schema) {

@@ -15,14 +15,13 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/outage"
 )
 
 // startOutageTasks starts the leader's tasks that prepare for an outage, and that act on rejected Pods. They run until
-// ctx ends. With waitForServer, it also sets Owner and Outage of affinities.
-func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.NamespaceAffinities, log logr.Logger) error {
+// ctx ends.
+func (s *server) startOutageTasks(ctx context.Context, log logr.Logger) error {
 	core, err := corev1client.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("create the client for Events: %w", err)
@@ -52,7 +51,6 @@ func (s *server) startOutageTasks(ctx context.Context, affinities *reconcile.Nam
 	}
 
 	if s.options.waitForServer {
-		affinities.Owner, affinities.Outage = planner.Owner, planner.PreviousOutage
 		retrier.Recheck, planner.Admitted = planner.Recheck, retrier.RetrySoon
 		go planner.Run(ctx)
 	} else if err := planner.Withdraw(ctx, "the leader runs without --wait-for-server"); err != nil {
