@@ -59,12 +59,9 @@ func actionAfterFailedRead(ctx context.Context, config *Config, mode review.Mode
 		return failOpen
 	}
 
-	isModeKnown := true
-	if mode == policy.Warn {
-		mode, isModeKnown = config.Reviewer.CachedMode(ctx, req.Namespace)
-	}
+	namespaceMode, isModeKnown := config.Reviewer.CachedMode(ctx, req.Namespace)
 	switch {
-	case isModeKnown && mode != policy.Standard:
+	case isModeKnown && namespaceMode != policy.Standard:
 		return failOpen
 	case !isModeKnown || mayBeFromVelero(pod): // the API server knows the namespace's labels, and whether an admin sent the Pod
 		return deferToCluster

@@ -1,7 +1,6 @@
 package webhook_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -50,11 +49,9 @@ func (unreadablePolicy) Current(context.Context, string) (*policy.Snapshot, erro
 
 func TestPodHandlers_AdmitNoUnevaluatedPodWherePodsWait(t *testing.T) {
 	for name, handler := range map[string]func(webhook.Config) http.Handler{
-		"mutate":             inMode(webhook.MutatePod, policy.Warn),
-		"mutate, standard":   inMode(webhook.MutatePod, policy.Standard),
-		"validate":           inMode(webhook.ValidatePod, policy.Warn),
-		"validate, standard": inMode(webhook.ValidatePod, policy.Standard),
-		"reserved nodes":     inMode(webhook.ValidateReservedNodes, policy.Deny),
+		"mutate":         inMode(webhook.MutatePod, policy.Warn),
+		"validate":       inMode(webhook.ValidatePod, policy.Warn),
+		"reserved nodes": inMode(webhook.ValidateReservedNodes, policy.Deny),
 	} {
 		for _, f := range faults() {
 			t.Run(name+"/"+f.name, func(t *testing.T) {
@@ -103,24 +100,20 @@ func TestValidatePod_FailedReadRejectsAMarkedPod(t *testing.T) {
 		restored     = podWithEdit(func(p *corev1.Pod) { p.Labels = map[string]string{affinityclass.RestoreLabel: "r"} })
 		plain        = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences = nil })
 		pinned       = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec.NodeName = nil, "unread" })
-		intruder     = podWithEdit(func(p *corev1.Pod) { p.OwnerReferences, p.Spec = nil, forReservedNodes() })
 		standard     = fixed.Policies{Policy: shopIn(policy.Standard)}
 	)
 
 	for name, tt := range map[string]struct {
 		pod, old   *corev1.Pod
 		policies   review.Policies
-		path       policy.Mode // warn if empty
 		neverWaits bool
 		want       string
 	}{
-		"an owner":                       {pod: marked, policies: standard, want: "503"},
-		"on the path of standard mode":   {pod: marked, policies: standard, path: policy.Standard, want: "503"},
-		"marked by the label":            {pod: labelled, policies: standard, want: "503"},
-		"the last gate goes":             {pod: marked, old: gated, policies: standard, want: "503"},
-		"the mark goes with the gate":    {pod: unmarked, old: gated, policies: standard, want: "503"},
-		"a pinned node":                  {pod: pinned, policies: standard, want: "503"},
-		"a reservation is not confirmed": {pod: intruder, policies: failingLiveReads{standard}, want: "503"},
+		"an owner":                    {pod: marked, policies: standard, want: "503"},
+		"marked by the label":         {pod: labelled, policies: standard, want: "503"},
+		"the last gate goes":          {pod: marked, old: gated, policies: standard, want: "503"},
+		"the mark goes with the gate": {pod: unmarked, old: gated, policies: standard, want: "503"},
+		"a pinned node":               {pod: pinned, policies: standard, want: "503"},
 
 		"the mode is not known": {pod: plain, policies: unreadablePolicy{}, want: isDeferred},
 		"it may copy a volume":  {pod: copiesVolume, policies: standard, want: isDeferred},
@@ -141,7 +134,7 @@ func TestValidatePod_FailedReadRejectsAMarkedPod(t *testing.T) {
 				ReadNode: func(context.Context, string, string) (*corev1.Node, error) { return nil, context.DeadlineExceeded },
 			})
 
-			w := post(t, webhook.ValidatePod(config, cmp.Or(tt.path, policy.Warn)), podRequest(t, tt.pod, tt.old))
+			w := post(t, webhook.ValidatePod(config, policy.Warn), podRequest(t, tt.pod, tt.old))
 			if got := outcomeOf(t, w); got != tt.want {
 				t.Errorf("got %s, want %s: %s", got, tt.want, w.Body)
 			}

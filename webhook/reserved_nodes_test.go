@@ -20,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/framework/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
@@ -109,7 +110,38 @@ func TestValidateReservedNodes_RecordsEventOnUnreadOwner(t *testing.T) {
 	}
 }
 
-func TestValidatePod_AppliesReservationsInEveryMode(t *testing.T) {
+// ValidatePod gives up on slow owners and admits the Pod in warn mode, so the call for reserved nodes must not wait for them.
+func TestValidateReservedNodes_DeniesDespiteSlowOwners(t *testing.T) {
+	pod := podOfRelease(nil)
+	pod.Spec = forReservedNodes()
+	for name, handler := range map[string]func(webhook.Config) http.Handler{
+		"open entry": inMode(webhook.ValidateReservedNodes, policy.Deny), "closed entry": webhook.ValidateReservedNodesClosed,
+	} {
+		config := configWith(shopIn(policy.Warn), releaseInDC1, review.Options{})
+		config.Reviewer = review.New(review.Files(hangingOwners{}), contextPolicies{fixed.Policies{Policy: shopIn(policy.Warn)}}, review.Options{})
+		if got := outcomeOf(t, post(t, handler(config), podRequest(t, pod, nil))); got != "403" {
+			t.Errorf("%s: got %s, want 403", name, got)
+		}
+	}
+}
+
+// hangingOwners answers no read before its deadline.
+type hangingOwners struct{}
+
+func (hangingOwners) Get(ctx context.Context, _ lineage.Ref) (*lineage.Object, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+// contextPolicies fails a live read after its deadline, as a client does.
+type contextPolicies struct{ fixed.Policies }
+
+func (p contextPolicies) Live(ctx context.Context, _ string, _ []string) (*policy.Snapshot, error) {
+	return p.Policy, ctx.Err()
+}
+
+// The API server does not send a node agent to the handlers for reserved nodes, so ValidatePod must report it.
+func TestValidatePod_WarnsUnlessTheCallForReservedNodesReports(t *testing.T) {
 	intruder := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p"}, Spec: forReservedNodes()}
 	before := intruder.DeepCopy()
 	before.Spec.Tolerations = nil
@@ -123,24 +155,21 @@ func TestValidatePod_AppliesReservationsInEveryMode(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		reservedNodes policy.Mode
-		body, want    string
+		body          string
+		wantsWarning  bool
 	}{
-		"a new Pod":                {policy.Deny, podRequest(t, intruder, nil), "403"},
-		"an added toleration":      {policy.Deny, podRequest(t, intruder, before), "403"},
-		"a forged node agent":      {policy.Deny, podRequest(t, agent, nil), "403"},
-		"a node agent":             {policy.Deny, byController(podRequest(t, agent, nil)), isAdmitted},
-		"no toleration":            {policy.Deny, podRequest(t, before, nil), isAdmitted},
-		"reservedNodes only warns": {policy.Warn, podRequest(t, intruder, nil), isAdmitted},
-		"reservedNodes is off":     {"", podRequest(t, intruder, nil), isAdmitted},
+		"a new Pod":                {policy.Deny, podRequest(t, intruder, nil), false},
+		"an added toleration":      {policy.Deny, podRequest(t, intruder, before), false},
+		"a forged node agent":      {policy.Deny, podRequest(t, agent, nil), false},
+		"a node agent":             {policy.Deny, byController(podRequest(t, agent, nil)), true},
+		"reservedNodes only warns": {policy.Warn, podRequest(t, intruder, nil), false},
+		"reservedNodes is off":     {"", podRequest(t, intruder, nil), true},
 	} {
-		for _, mode := range []policy.Mode{policy.Standard, policy.Warn, policy.Audit} {
-			t.Run(name+"/"+string(mode), func(t *testing.T) {
-				config := configWith(shopIn(mode), daemonSet, review.Options{})
-				config.ReservedNodes = tt.reservedNodes
-				if got := outcomeOf(t, post(t, webhook.ValidatePod(config, mode), tt.body)); got != tt.want {
-					t.Errorf("got %s, want %s", got, tt.want)
-				}
-			})
+		config := configWith(shopIn(policy.Warn), daemonSet, review.Options{})
+		config.ReservedNodes = tt.reservedNodes
+		got := decodeResponse(t, post(t, webhook.ValidatePod(config, policy.Warn), tt.body))
+		if !got.Allowed || len(got.Warnings) > 0 != tt.wantsWarning {
+			t.Errorf("%s: allowed=%t with the warnings %q", name, got.Allowed, got.Warnings)
 		}
 	}
 }

@@ -28,6 +28,9 @@ type response struct {
 	PatchType        string            `json:"patchType,omitempty"`
 	Warnings         []string          `json:"warnings,omitempty"`
 	AuditAnnotations *auditAnnotations `json:"auditAnnotations,omitempty"`
+
+	// isDeniedElsewhere is true if another entry of the server will deny the request, which then gets no preview.
+	isDeniedElsewhere bool
 }
 
 // auditAnnotations are added to the API server's audit log, each key prefixed with the webhook's

@@ -9,8 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/cozystack/affinityclass/affinityclass/podmodel"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/fix/fixbuilder"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/advise"
+	"github.com/cozystack/affinityclass/webhook/internal/pod/decide"
 	"github.com/cozystack/affinityclass/webhook/internal/pod/gather"
 	"github.com/cozystack/affinityclass/webhook/review/decoded"
 )
@@ -107,27 +108,23 @@ func predictDraft(g gather.Gatherer, draft *Draft, template *Template, pod *core
 		req.DryRun = true
 		req.UntrustedRecord = true
 		req.Now = draft.Now
-		return reviewer.withReservedNodes(ctx, *req, reviewer.Template(ctx, req))
+		return reviewer.previewTemplate(ctx, req)
 	}).Result
 }
 
-// withReservedNodes replaces v, the verdict on a template in the mode of its namespace, with a denial if the chart
-// value reservedNodes would deny all its Pods. A DaemonSet loses only its Pods on the reserved nodes, and a gated Pod
-// is denied later.
-func (r *Reviewer) withReservedNodes(ctx context.Context, req Request, v Verdict) Verdict {
-	mayBeDenied := r.pods.Settings.ReservedNodes == policy.Deny && v.Admits() && v.HasViolation()
-	if !mayBeDenied || req.Template.Owner.GroupKind == decoded.DaemonSetKind || len(req.Pod.Spec.SchedulingGates) > 0 {
+// previewTemplate is Template, but returns a denial if the chart value reservedNodes would deny all Pods that the mode of
+// their namespace admits. A DaemonSet loses only its Pods on the reserved nodes, and a gated Pod is denied later.
+func (r *Reviewer) previewTemplate(ctx context.Context, req *Request) Verdict {
+	o := r.templateOutcome(ctx, req)
+	v := r.explainTemplate(ctx, o)
+	if !v.Admits() || !v.HasViolation() || o.Pod.IsDaemonSetTemplate() || len(req.Pod.Spec.SchedulingGates) > 0 {
 		return v
 	}
 
-	req.Pod.Edit(v.Facts.Reverted.Revert)
-	req.Pod.Edit(v.Facts.Injection.Apply)
-	req.ReservedNodesOnly = true
-	req.Mode = policy.Warn // warn mode reads only caches
-	reserved := r.Pod(ctx, &req)
-	if reserved.Reason != ClassReserved {
+	sent, decision := decide.PredictReservedNodes(o.Pod)
+	if decision.Kind != Denied {
 		return v
 	}
-	reserved.Kind = Denied
-	return reserved
+	o = &advise.Outcome{Pod: sent, Decision: decision}
+	return withDecision(advise.OnReservedNodes(o), o)
 }

@@ -19,11 +19,9 @@ func OnReservedNodes(o *Outcome) verdict.Verdict {
 func (w *writer) isDeniedForReservedNodes() bool {
 	isWaived := w.decision.Waiver == decide.WarnAction || w.decision.Waiver == decide.AuditAction
 	mayGetPods := w.IsDaemonSetTemplate() || w.IsPerNodeTemplate() || len(w.Pod.Spec.SchedulingGates) > 0 || w.RuntimeClass.Unread
-	if !isWaived || mayGetPods || !w.EnforcesReservations() {
+	if !isWaived || mayGetPods {
 		return false
 	}
-
-	d := *w.Description
-	d.Forbidden = nil // that rule also checks a class that the Pod names without a grant
-	return decide.ReservedNodesOnly(&d, d.Pod.Spec.Tolerations).Finding.Kind == verdict.Denied
+	_, decision := decide.PredictReservedNodes(w.Description)
+	return decision.Kind == verdict.Denied
 }
