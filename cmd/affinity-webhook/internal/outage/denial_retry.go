@@ -53,16 +53,15 @@ func (r *DenialRetrier) retryDue(ctx context.Context) {
 	}
 
 	// During an outage, the workloads stay due. The Retrier logs the error of the probe.
-	due := r.denied.due()
-	if len(due) == 0 || r.Probe(ctx) != nil {
+	if !r.denied.hasDue() || r.Probe(ctx) != nil {
 		return
 	}
 
-	for w, last := range due {
-		result, isLast, err := r.check(ctx, w, last)
-		r.denied.countCheck(w, result, isLast)
+	for _, due := range r.denied.takeDue(func(workload) bool { return false }) {
+		result, isLast, err := r.check(ctx, due.workload, due.state)
+		r.denied.setResult(due.workload, result, isLast)
 		if err != nil && ctx.Err() == nil {
-			r.Log.Error(err, "could not retry a denied workload", w.logValues()...)
+			r.Log.Error(err, "could not retry a denied workload", due.logValues()...)
 		}
 	}
 }

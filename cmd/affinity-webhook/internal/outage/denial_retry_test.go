@@ -145,16 +145,16 @@ func TestRetrier_IsNotDelayedByDeniedWorkloads(t *testing.T) {
 
 func TestDeniedWorkloads_LimitsEachNamespace(t *testing.T) {
 	var denied deniedWorkloads
+	t.Cleanup(denied.start(denialCheckInterval))
 	for i := range 2 * maxTrackedPerNamespace {
 		denied.add(workload{client.ObjectKey{Namespace: "noisy", Name: fmt.Sprint(i)}, "ReplicaSet"})
 	}
 	quiet := workload{client.ObjectKey{Namespace: "quiet", Name: "web"}, "ReplicaSet"}
 	denied.add(quiet)
 
-	due := denied.due()
-	_, isDue := due[quiet]
+	due := dueWorkloads(&denied.checkQueue)
 	stored := len(denied.byNamespace["noisy"])
-	if !isDue || len(due) != maxDuePerNamespace+1 || stored != maxTrackedPerNamespace {
+	if !slices.Contains(due, quiet) || len(due) != maxDuePerNamespace+1 || stored != maxTrackedPerNamespace {
 		t.Errorf("%d workloads are due, and %d of the noisy namespace are stored", len(due), stored)
 	}
 }

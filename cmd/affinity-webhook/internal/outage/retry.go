@@ -39,6 +39,10 @@ type Retrier struct {
 // Run retries workloads until ctx ends. The denied ones have a goroutine of their own, so that they cannot delay the
 // retries after an outage.
 func (r *Retrier) Run(ctx context.Context) {
+	stopBlocked, stopDenied := r.blocked.start(checkInterval), r.Denials.denied.start(denialCheckInterval)
+	defer stopBlocked()
+	defer stopDenied()
+
 	var tasks wait.Group
 	defer tasks.Wait()
 	tasks.Start(func() { r.WatchEvents.forEach(ctx, r.Log, "reason=FailedCreate", r.recordFailure) })
@@ -51,7 +55,7 @@ func (r *Retrier) Run(ctx context.Context) {
 func (r *Retrier) RetrySoon(namespace string) { r.blocked.checkSoon(namespace) }
 
 func (r *Retrier) retryDue(ctx context.Context) {
-	due, probeInterval := r.blocked.due(r.Denials.denied.isDenied)
+	probeInterval := r.blocked.probeInterval(r.Denials.denied.isDenied)
 	if probeInterval == 0 || time.Since(r.lastProbe) < probeInterval {
 		return
 	}
@@ -69,20 +73,21 @@ func (r *Retrier) retryDue(ctx context.Context) {
 	}
 	r.lastProbeErr = ""
 
-	for _, w := range due {
-		err := r.retry(ctx, w)
+	// The denied workloads come last, because the end of an outage is unlikely to help them.
+	for _, due := range r.blocked.takeDue(r.Denials.denied.isDenied) {
+		isFirstCheck := due.checksLeft == checksPerOutage-1
+		err := r.retry(ctx, due.workload, isFirstCheck)
 		if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
-			r.Log.Error(err, "could not end the backoff of a workload", w.logValues()...)
+			r.Log.Error(err, "could not end the backoff of a workload", due.logValues()...)
 		}
 	}
 }
 
 // retry patches a workload if it may lack Pods.
-func (r *Retrier) retry(ctx context.Context, w workload) error {
+func (r *Retrier) retry(ctx context.Context, w workload, isFirstCheck bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	isFirstCheck := r.blocked.countCheck(w)
 	object, err := readWorkload(ctx, r.Client, w)
 	if err != nil {
 		return err
