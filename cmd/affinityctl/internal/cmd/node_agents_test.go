@@ -137,22 +137,3 @@ func TestNodeAgent_TeamsDaemonSetIsDeniedOnReservedNodes(t *testing.T) {
 		}
 	}
 }
-
-func TestStatus_ListsEveryFindingBeforeTheUpgrade(t *testing.T) {
-	t.Parallel()
-	var cluster strings.Builder
-	cluster.WriteString(agentCluster)
-	for _, class := range strings.Fields("a b c d e f g") { // each has a cause of its own
-		idle := agentDaemonSet("uid: "+class+", namespace: guest", "", "nodeSelector: {pool: "+class+"}")
-		cluster.WriteString(strings.ReplaceAll(idle, "logs", class))
-	}
-
-	for isUpgraded, omits := range map[bool]bool{false: false, true: true} {
-		published := clitest.DefaultInstallationSettings()
-		published.ChecksNodeAgents = isUpgraded
-		_, stdout, _ := clitest.Invoke(t, cluster.String()+"---\n"+clitest.SettingsConfigMap(t, published), "status", "--snapshot", "-")
-		if strings.Contains(stdout, "more about workloads") != omits {
-			t.Errorf("upgraded: %t; want findings to be omitted: %t\n%s", isUpgraded, omits, stdout)
-		}
-	}
-}

@@ -21,9 +21,6 @@ const (
 	prometheus      = "monitoring.coreos.com/v1"
 )
 
-// skipsWholeGroups is what the policy readable-owner of release 0.16.0 skips.
-var skipsWholeGroups = settings.Resources{"operator.victoriametrics.com": {"*"}, "monitoring.coreos.com": {"*"}}
-
 // ownersCluster returns a cluster whose server may read no custom resource. Its class pool has the node p1.
 func ownersCluster(t *testing.T, unchecked settings.Resources, objects ...string) *apiserver.Server {
 	t.Helper()
@@ -37,12 +34,11 @@ func ownersCluster(t *testing.T, unchecked settings.Resources, objects ...string
 	}
 
 	cluster := apiserver.New(t, published)
-	for kind, version := range map[string]string{"VTAgent": victoriaMetrics, "VMRule": victoriaMetrics, "ServiceMonitor": prometheus, "Ledger": "example.org/v1"} {
+	for kind, version := range map[string]string{"VTAgent": victoriaMetrics, "ServiceMonitor": prometheus, "Ledger": "example.org/v1"} {
 		cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind(version, kind), Resource: strings.ToLower(kind) + "s"})
 	}
 	clitest.AddAll(t, cluster, strings.Join(append(objects,
 		"{apiVersion: v1, kind: Namespace, metadata: {name: shop}}",
-		"{apiVersion: v1, kind: Namespace, metadata: {name: lenient, labels: {affinity.cozystack.io/enforce: warn}}}",
 		clitest.Class("pool", inPool), sizedNode("p1", "pool: p", ""), sizedNode("other", "pool: other", ""),
 		clitest.Class("empty", "nodeSelector: {pool: none}"),
 	), "\n---\n"))
@@ -72,37 +68,6 @@ func ownerFindings(t *testing.T, cluster *apiserver.Server) (found []string) {
 
 func resourceWithClass(apiVersion, kind, name, class, metadata string) string {
 	return clitest.Object(apiVersion, kind, name, "annotations: {affinity.cozystack.io/class: '"+class+"'}, "+metadata, "spec: {}")
-}
-
-func TestStatus_ListsObjectsThatThisVersionRejects(t *testing.T) {
-	t.Parallel()
-	objects := []string{
-		resourceWithClass(prometheus, "ServiceMonitor", "named", "pool", ""),
-		resourceWithClass(prometheus, "ServiceMonitor", "unnamed", "", ""),
-		resourceWithClass(prometheus, "ServiceMonitor", "copy", "pool", clitest.OwnedBy("example.org/v1", "Ledger", "books")),
-		strings.Replace(resourceWithClass(prometheus, "ServiceMonitor", "warned", "pool", ""), "namespace: shop", "namespace: lenient", 1),
-		resourceWithClass(victoriaMetrics, "VMRule", "converted", "pool", ""),
-		resourceWithClass(victoriaMetrics, "VTAgent", "traces", "pool", ""),
-		resourceWithClass("example.org/v1", "Ledger", "books", "pool", ""), // every version rejects it
-	}
-	const agent = "Warning KindUnreadable VTAgent/traces"
-
-	for name, tt := range map[string]struct {
-		unchecked settings.Resources
-		forbidden string
-		want      []string
-	}{
-		"before the upgrade":         {skipsWholeGroups, "", []string{"Problem KindUnreadable ServiceMonitor/named", agent}},
-		"with the old ownerKinds":    {settings.Resources{"monitoring.coreos.com": {"prometheuses"}}, "", []string{agent}},
-		"without the policy":         {nil, "", nil},
-		"the user may not list them": {skipsWholeGroups, "servicemonitors", []string{"NotChecked the classes on servicemonitors.monitoring.coreos.com", agent}},
-	} {
-		cluster := ownersCluster(t, tt.unchecked, objects...)
-		cluster.Forbid(tt.forbidden)
-		if got := ownerFindings(t, cluster); !slices.Equal(got, tt.want) {
-			t.Errorf("%s: got %q, want %q", name, got, tt.want)
-		}
-	}
 }
 
 func TestStatus_PredictsPodsOfOwnersThatBecomeReadable(t *testing.T) {

@@ -29,7 +29,7 @@ func TestReleases_UnknownVerdict(t *testing.T) {
 {apiVersion: v1, kind: Pod, spec: {containers: [{name: c}]},
  metadata: {name: db-1, namespace: bank, ownerReferences: [{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: db, uid: u, controller: true}]}}
 `
-	code, out, errs := clitest.Invoke(t, string(world)+operated, "releases", "-n", "bank", "--snapshot", "-")
+	code, out, errs := clitest.Invoke(t, string(world)+operated, "workloads", "-n", "bank", "--snapshot", "-")
 	if code != 1 || errs != "" || !strings.Contains(out, "Unknown") || strings.Contains(out, "NotGoverned") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
@@ -39,7 +39,7 @@ func TestReleases_AdmittedViolations(t *testing.T) {
 	t.Parallel()
 	clitest.AssumeNoInjection(t)
 	audited := strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1)
-	clitest.ExpectJSON(t, audited, 0, `[.releases[].spared] == [2]`, "releases", "--snapshot", "-")
+	clitest.ExpectJSON(t, audited, 0, `[.releases[].spared] == [2]`, "workloads", "--snapshot", "-")
 }
 
 func TestReleases_PlainWorkloads(t *testing.T) {
@@ -67,7 +67,7 @@ func TestReleases_PlainWorkloads(t *testing.T) {
 		"--node=n1":        {"on-node Scheduled 1 "},
 	} {
 		var report workloads.Report
-		clitest.InvokeJSON(t, snapshot, &report, "releases", "--snapshot", "-", filter)
+		clitest.InvokeJSON(t, snapshot, &report, "workloads", "--snapshot", "-", filter)
 		var got []string
 		for _, w := range report.Workloads {
 			got = append(got, fmt.Sprintf("%s %s %d %s", w.Object.Name, w.State, w.Pods, w.DeployedBy))
@@ -93,7 +93,7 @@ func TestReleases_FromTargetNamespace(t *testing.T) {
 {apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web, helm.toolkit.fluxcd.io/namespace: flux-system}}}
 `
 	var report workloads.Report
-	clitest.InvokeJSON(t, "", &report, "releases", "web", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.WriteFile(t, objects)).Kubeconfig(t, ""))
+	clitest.InvokeJSON(t, "", &report, "workloads", "web", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.WriteFile(t, objects)).Kubeconfig(t, ""))
 	if len(report.Workloads) != 1 || report.Workloads[0].Release != "flux-system/web" {
 		t.Errorf("got %+v", report)
 	}
@@ -120,9 +120,6 @@ func TestWorkloads_AcceptsTheNamesThatItPrints(t *testing.T) {
 		if !strings.Contains(out+errs, want) || strings.Contains(out, "deployment/plain") && strings.Contains(out, "web") {
 			t.Errorf("%s: want %q and no other workload in:\n%s%s", line, want, out, errs)
 		}
-	}
-	if _, out, _ := clitest.Invoke(t, "", "releases", "-o", "name", "--snapshot", file); out == "" || strings.Contains(out, "deployment") {
-		t.Errorf("releases -o name: %q", out)
 	}
 }
 

@@ -22,7 +22,7 @@ const (
 	Name = "affinityctl-status"
 	// WebhookSuffix ends the names of the chart's webhook entries.
 	WebhookSuffix = ".affinity.cozystack.io"
-	// WaitPolicySuffix ends the names of the admission policies and the bindings of the chart value waitForServer.
+	// WaitPolicySuffix ends the names of the admission policy and the binding of the chart value waitForServer.
 	WaitPolicySuffix = "-wait-for-server"
 )
 
@@ -70,7 +70,7 @@ func outcomeOf(err error) Outcome {
 
 	text := err.Error()
 	callFailed := strings.Contains(text, "failed calling webhook") && strings.Contains(text, WebhookSuffix+`"`)
-	// The chart's admission policies for an outage validate a Pod only if the webhook has not seen it.
+	// The chart's admission policy for an outage validates a Pod only if the webhook has not seen it.
 	deniedAsUnseen := strings.Contains(text, WaitPolicySuffix)
 
 	switch {

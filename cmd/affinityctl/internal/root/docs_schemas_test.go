@@ -57,7 +57,7 @@ func TestSchemas_MatchReportTypes(t *testing.T) {
 			root := writer.object(reflect.TypeOf(report))
 			root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 			root["title"] = "affinityctl " + command + " -o json"
-			if command == "releases" { // the file is named after the command's former name
+			if command == "releases" { // users refer to the schema by this name
 				root["title"] = "affinityctl workloads -o json"
 			}
 			if command == "preview" {
@@ -127,8 +127,8 @@ func TestSchemas_AcceptRealOutput(t *testing.T) {
 		{"classes", []string{"-f", "testdata/cluster.yaml"}},
 		{"nodes", []string{"--snapshot", clitest.PreviewSnapshot}},
 		{"nodes", []string{"--snapshot", clitest.KaironSnapshot, "--requests"}},
-		{"releases", []string{"--snapshot", clitest.ShopSnapshot}},
-		{"releases", []string{"web", "-n", "shop", "--kubeconfig", cluster}},
+		{"workloads", []string{"--snapshot", clitest.ShopSnapshot}},
+		{"workloads", []string{"web", "-n", "shop", "--kubeconfig", cluster}},
 		{"status", []string{"--snapshot", clitest.ShopSnapshot}},
 		{"status", []string{"--kubeconfig", cluster}},
 		{"classes", []string{"-n", "tenant-acme", "--kubeconfig", cluster}},
@@ -157,7 +157,7 @@ func TestSchemas_AcceptRealOutput(t *testing.T) {
 			if errs != "" {
 				t.Fatal(errs)
 			}
-			for _, wrong := range violations(t, tt.command, out) {
+			for _, wrong := range violations(t, strings.Replace(tt.command, "workloads", "releases", 1), out) {
 				t.Error(wrong)
 			}
 		})

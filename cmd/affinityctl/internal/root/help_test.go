@@ -96,13 +96,11 @@ func TestOptions_ListsConnectionFlags(t *testing.T) {
 	}
 }
 
-func TestAliases_PrintTheSame(t *testing.T) {
+func TestAlias_NamespacesPrintsTenants(t *testing.T) {
 	t.Parallel()
-	for alias, name := range map[string]string{"releases": "workloads", "namespaces": "tenants"} {
-		_, want, _ := clitest.Invoke(t, "", name, "--snapshot", "testdata/untrusted.yaml")
-		if _, got, errs := clitest.Invoke(t, "", alias, "--snapshot", "testdata/untrusted.yaml"); got != want || got == "" {
-			t.Errorf("%s: %s%s", alias, got, errs)
-		}
+	_, want, _ := clitest.Invoke(t, "", "tenants", "--snapshot", "testdata/untrusted.yaml")
+	if _, got, errs := clitest.Invoke(t, "", "namespaces", "--snapshot", "testdata/untrusted.yaml"); got != want || got == "" {
+		t.Errorf("got %s%s", got, errs)
 	}
 }
 

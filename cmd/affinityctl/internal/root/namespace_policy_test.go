@@ -104,7 +104,7 @@ func TestServerRules_StricterServerIsReported(t *testing.T) {
 	t.Parallel()
 	clitest.AssumeNoInjection(t)
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
-	ofAll := []string{"audit -A", "audit -A --placed", "releases", "export vap -A", "impact -f " + clitest.WriteFile(t, strings.Split(acme, "---\n")[1])}
+	ofAll := []string{"audit -A", "audit -A --placed", "workloads", "export vap -A", "impact -f " + clitest.WriteFile(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {
 		label, forbidden string
 		commands         []string
@@ -150,7 +150,7 @@ func TestServerRules_ReportsOnlyRelevantMismatch(t *testing.T) {
 	withoutNamespaces.Forbid("namespaces")
 	for command, asks := range map[string]bool{
 		"tenants --kubeconfig=" + withoutNamespaces.Kubeconfig(t, ""): false, "tenants" + of: true, "export vap -n tenant-lost" + of: false, "releases -n tenant-lost" + dump: false,
-		"export vap -n other" + of: true, "releases" + dump: true,
+		"export vap -n other" + of: true, "workloads" + dump: true,
 	} {
 		if _, out, errs := clitest.Invoke(t, "", strings.Fields(command)...); strings.Contains(out+errs, "--tenant-source") != asks {
 			t.Errorf("%s: %s%s", command, out, errs)

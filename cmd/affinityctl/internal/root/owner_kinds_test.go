@@ -58,9 +58,9 @@ func TestOwnerKinds_ResourceOfForbiddenKindFails(t *testing.T) {
 	for group, passes := range map[string]bool{"argoproj.io": true, "example.org": false} {
 		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
 "rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
-		for _, command := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
+		for _, command := range []string{"why rollout/a", "audit", "adopt shop", "workloads"} {
 			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
-			if (code == 0) != passes || command != "releases" && strings.Contains(out, "extraOwnerKinds") == passes {
+			if (code == 0) != passes || command != "workloads" && strings.Contains(out, "extraOwnerKinds") == passes {
 				t.Errorf("%s, the server reads %s: exit code %d: %s%s", command, group, code, out, errs)
 			}
 		}

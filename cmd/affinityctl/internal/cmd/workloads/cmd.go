@@ -17,9 +17,6 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// formerName stays for as long as the reference shows it, because scripts may use it.
-const formerName = "releases"
-
 // command holds the parsed flags.
 type command struct {
 	cmdutil.Flags
@@ -30,13 +27,12 @@ type command struct {
 func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
-		Use:     "workloads [KIND/NAME | RELEASE]",
-		Aliases: []string{formerName},
-		Short:   "Show workloads and HelmReleases with their class, state and verdict",
+		Use:   "workloads [KIND/NAME | RELEASE]",
+		Short: "Show workloads and HelmReleases with their class, state and verdict",
 		Long: `Show each workload with its AffinityClass, the state of its Pods, and the worst verdict
 that they would get if they were created now. The workloads of a HelmRelease share one
 row. Name a workload, a release, or "-" for the workloads without one, to list each Pod
-and template. Under the alias "releases", -o name prints only HelmReleases.
+and template.
 
 The exit status is 1 if a verdict is unknown or needed data could not be read, and 2 if
 the named object does not exist.`,
@@ -81,6 +77,5 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 
-	report.namesOnlyReleases = cmd.CalledAs() == formerName
 	return o.Print(cmd, report, report.incomplete)
 }
