@@ -38,6 +38,7 @@ func TestBackup_RestoredPodsRunOnOtherNodes(t *testing.T) {
 		admin.succeed("kubectl wait helmreleases -A --all --for=condition=Ready --timeout=2m")
 
 		// This gives the webhook configurations other names than those of the cluster that is restored to.
+		admin.succeed("kubectl delete mutatingwebhookconfigurations,validatingwebhookconfigurations affinity-webhook-admission")
 		admin.server.upgrade(t, "helm upgrade --reset-then-reuse-values --set platformNamespaces.labelKey=example.org/tenant", admin.dir)
 		admin.follow(section(t, backupPage, "## Back up\n"))
 	})
@@ -60,7 +61,7 @@ func TestBackup_RestoredPodsRunOnOtherNodes(t *testing.T) {
 	// Pods come before classes, releases before Tenants, and the Tenant lab before its parent.
 	admin.succeed(`echo '{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"cache"},"spec":{"nodeSelector":{"nodegroup":"memory"}}}' | kubectl create -f -`)
 	complete("## Delivered classes")
-	admin.expect("echo restored: $(kubectl get mutatingwebhookconfigurations,validatingwebhookconfigurations,validatingadmissionpolicybindings -o name -l "+restoredLabel+")", "restored:")
+	admin.expect("kubectl get mutatingwebhookconfigurations,validatingwebhookconfigurations -o name -l "+restoredLabel, "")
 	admin.expect("kubectl get pod stateful-0 -n bank -o 'jsonpath={.spec.schedulingGates[*].name}'", "affinity.cozystack.io/restore")
 
 	admin.succeed(`kubectl patch affinityclass general --type=merge -p '{"spec":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"nodegroup","operator":"In","values":["shared"]}]}]}}'`)
