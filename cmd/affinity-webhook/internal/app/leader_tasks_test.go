@@ -26,7 +26,7 @@ func TestLeaderTasks_EndWithTheTerm(t *testing.T) {
 	cluster.Serve(chains.Kind{
 		GroupVersionKind: admissionv1.SchemeGroupVersion.WithKind("MutatingWebhookConfiguration"), Resource: "mutatingwebhookconfigurations", ClusterScoped: true,
 	})
-	s := startReplica(t, cluster)
+	s := newSyncedServer(t, cluster)
 	beforeTerm := goleak.IgnoreCurrent()
 
 	placements := &reconcile.Placements{State: s.state, Reader: s.live, Namespace: "records", Keep: time.Hour, Every: recordsInterval}
@@ -52,8 +52,9 @@ func TestLeaderTasks_EndWithTheTerm(t *testing.T) {
 	}
 }
 
-// startReplica returns a server whose watch has synced. It listens on no port, and takes no part in an election.
-func startReplica(t *testing.T, cluster *apiserver.Server) *server {
+// newSyncedServer returns a server with a full cache. It listens on no port, and takes no part in an election. Its watch
+// has stopped, because that opens connections at any time, which would look like leaks.
+func newSyncedServer(t *testing.T, cluster *apiserver.Server) *server {
 	t.Helper()
 	o, flags := &options{}, pflag.NewFlagSet("server", pflag.ContinueOnError)
 	o.addFlags(flags)
@@ -74,10 +75,12 @@ func startReplica(t *testing.T, cluster *apiserver.Server) *server {
 	}
 	t.Cleanup(s.stopEvents)
 
+	ctx, stopWatch := context.WithCancel(t.Context())
 	var watch sync.WaitGroup
-	t.Cleanup(watch.Wait)
+	defer watch.Wait()
+	defer stopWatch()
 	watch.Go(func() {
-		if err := s.watch.Start(t.Context()); err != nil {
+		if err := s.watch.Start(ctx); err != nil {
 			t.Error(err)
 		}
 	})
