@@ -51,7 +51,8 @@ func newDenialLog(t *testing.T, p *platform.Platform) *denialLog {
 		r.Body = io.NopCloser(io.TeeReader(r.Body, &request))
 		response := httptest.NewRecorder()
 		proxy.ServeHTTP(response, r)
-		if strings.HasPrefix(r.URL.Path, "/validate-pod") && response.Code == http.StatusOK {
+		validatesPod := strings.HasPrefix(r.URL.Path, "/validate-pod") || strings.HasPrefix(r.URL.Path, "/validate-reserved-nodes")
+		if validatesPod && response.Code == http.StatusOK {
 			d.record(t, request.Bytes(), response.Body.Bytes())
 		}
 		w.Header().Set("Content-Type", "application/json")
