@@ -23,7 +23,7 @@ func TestViews_DefaultInstallation(t *testing.T) {
 	objects.Must(t, err)
 
 	window := screens[0]
-	window.height = 824                               // the picture of the overview ends below the classes
+	window.height = 692                               // the picture of the overview ends below the classes
 	at := startUI(t, "--kubeconfig", cp.Kubeconfig()) // started first, so that it stops after the tab closes
 	tab := openTab(t, window)
 	base := logIn(t, tab, at)

@@ -69,7 +69,7 @@ func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 
 	t.Run("the object is deleted", func(t *testing.T) {
 		tab := open(t, screens[2], "/classes/amsterdam")
-		awaitLive(t, tab, "4 nodes")
+		awaitLive(t, tab, "Nodes: 4")
 		shell(t, cp, "kubectl delete affinityclass amsterdam")
 		awaitBanner(t, tab, "AffinityClass amsterdam was deleted.")
 		assertOmits(t, tab, "the deleted class", "out of date")
@@ -78,7 +78,7 @@ func TestOldData_GetsBannerAndRecovers(t *testing.T) {
 		do(t, tab, chromedp.Reload())
 		assertShows(t, tab, "the missing class", "This page cannot be shown")
 		shell(t, cp, `echo '{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"amsterdam"},"spec":{"nodeSelector":{"disk":"nvme"}}}' | kubectl create -f -`)
-		awaitLive(t, tab, "3 nodes")
+		awaitLive(t, tab, "Nodes: 3")
 	})
 
 	t.Run("a prediction for a pasted manifest", func(t *testing.T) {

@@ -24,9 +24,14 @@ const (
 	column   = 13 // where the values of the fields start: after the longest name, "Description: "
 )
 
+// asReport returns a list that has only this class.
+func (c *Detail) asReport() *Report {
+	return &Report{Classes: []describe.Class{c.Class}, Namespace: c.namespace, Notes: c.Notes, seen: c.seen}
+}
+
 // Listing returns the class as a table with one row, and below it the whole of each list that Text shortens.
 func (c *Detail) Listing() output.Listing {
-	list := (&Report{Classes: []describe.Class{c.Class}, Namespace: c.namespace, Notes: c.Notes, seen: c.seen}).Listing()
+	list := c.asReport().Listing()
 	row := &list.Rows[0]
 	add := func(label string, names []string) {
 		if len(names) > 0 {
@@ -95,7 +100,12 @@ func (c *Detail) Fields() []Field {
 	if len(usage.Preferring) > 0 {
 		fields = append(fields, list("Preferring", namesOf(usage.Preferring), false))
 	}
-	fields = append(fields, Field{Name: "By hand", Text: c.byHandCount()}, list("Releases", c.Releases, c.seen.unread[state.HelmRelease]))
+	fields = append(fields, Field{Name: "By hand", Text: c.byHandCount()})
+
+	showsReleases := c.asReport().showsReleases()
+	if showsReleases {
+		fields = append(fields, list("Releases", c.Releases, c.seen.unread[state.HelmRelease]))
+	}
 	if len(c.DeliveredReleases) > 0 {
 		fields = append(fields,
 			list("Delivered", c.DeliveredReleases, false),
@@ -105,7 +115,10 @@ func (c *Detail) Fields() []Field {
 	if c.Here != nil {
 		return withoutEmpty(append(fields, Field{Name: "Allowed", Text: allowedText(c.Here)}))
 	}
-	return withoutEmpty(append(fields, list("Tenants", c.Tenants, c.seen.unread[state.Tenant]), list("Namespaces", c.Namespaces, c.seen.unread[state.Namespace])))
+	if showsReleases {
+		fields = append(fields, list("Tenants", c.Tenants, c.seen.unread[state.Tenant]))
+	}
+	return withoutEmpty(append(fields, list("Namespaces", c.Namespaces, c.seen.unread[state.Namespace])))
 }
 
 // Sections returns the tables that follow the Fields.
