@@ -451,7 +451,7 @@ spec:
               scalesFromZero:
                 description: |-
                   ScalesFromZero declares that an autoscaler adds nodes to the class, whatever its minimum size. Reports then
-                  accept an empty or full class, unless the autoscaler refuses a Pod. It does not affect admission.
+                  accept an empty or full class, unless the autoscaler refuses a Pod. A restored Pod does not wait for a node.
                 type: boolean
               surge:
                 description: Surge configures "affinityctl drain". It does not affect
