@@ -34,7 +34,7 @@ func TestViews_DefaultInstallation(t *testing.T) {
 		shows         []string
 	}{
 		{"overview", "/", chromedp.CaptureScreenshot(), []string{"1 workload blocked", "Pods allowed", "denied", "shop/reports", "gpu reserved", "server OK", "outage OK"}},
-		{"", "/applications/shop/deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "gpu-1"}},
+		{"", "/applications/shop/deployment/reports", nil, []string{"new Pods would be denied", "spec.exclusive.namespaces", "2 Pods are scheduled", "gpu-"}},
 		{"", "/drain?node=standard-1,gpu-1&placeholder-namespace=ml", nil, []string{"The maintenance of 2 nodes is blocked", "Pod shop/reports-", "cordon"}},
 		{"preview", "/preview?manifest=" + url.QueryEscape(string(search)), wholePage, []string{"Deployment shop/search can run", "would go to"}},
 	} {
