@@ -26,7 +26,7 @@ type ClassUser struct {
 type ClassUsage struct {
 	Users      map[string][]ClassUser       // by class
 	Preferred  map[string]*PreferredDefault // the Pods that only prefer each class
-	Preferring map[string][]ClassUser       // the workloads of those Pods, and those whose templates only prefer the class
+	Preferring map[string][]ClassUser       // the workloads that prefer each class, and are not among its Users
 	Unknown    int                          // the workloads whose classes could not be determined
 
 	cluster   *inventory.Cluster
@@ -70,7 +70,9 @@ func countClassUsage(admitted *admit.Admission, namespace string) *ClassUsage {
 		}
 		if preferred != nil {
 			class := preferred.Class
-			usage.Preferring[class] = append(usage.Preferring[class], ClassUser{Object: w.Object, Pods: preferred.Pods, Readable: readableObject(w)})
+			if !slices.Contains(w.Classes, class) {
+				usage.Preferring[class] = append(usage.Preferring[class], ClassUser{Object: w.Object, Pods: preferred.Pods, Readable: readableObject(w)})
+			}
 			if preferred.Pods > 0 {
 				usage.Preferred[class] = usage.Preferred[class].plus(preferred)
 			}
@@ -87,7 +89,12 @@ func countClassUsage(admitted *admit.Admission, namespace string) *ClassUsage {
 func (u *ClassUsage) ByHand(class string) []advise.ByHand {
 	found := []advise.ByHand{}
 	for _, w := range u.workloads {
-		found = append(found, slices.DeleteFunc(advise.FindByHand(u.cluster, w), func(h advise.ByHand) bool { return h.Class != class })...)
+		for _, h := range advise.FindByHand(u.cluster, w) {
+			if h.Class == class {
+				h.Readable = readableObject(w)
+				found = append(found, h)
+			}
+		}
 	}
 	slices.SortStableFunc(found, func(a, b advise.ByHand) int {
 		return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))

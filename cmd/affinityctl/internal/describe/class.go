@@ -61,7 +61,9 @@ func (c *Class) IsReserved() bool {
 type Reservation struct {
 	Classes []string `json:"classes"` // that reserve them, sorted
 	Nodes   int      `json:"nodes"`   // 0 if only the selectors show the reservation
-	All     bool     `json:"all"`     // only the namespaces that may use those classes can use this one
+	All     bool     `json:"all"`     // a namespace can use the class only if it may use one of those
+	// Untainted counts the Nodes that lack a taint of such a class, so that other namespaces still reach them.
+	Untainted int `json:"untainted,omitempty"`
 }
 
 // Usage describes the workloads of governed namespaces that have a class, from an annotation, a
@@ -189,16 +191,21 @@ func findReservation(class *affinityclass.Class, exclusive []*affinityclass.Clas
 		return nil
 	}
 
-	reservers, reserved, total := sets.New[string](), sets.New[string](), 0
+	reservers, reserved, untainted := sets.New[string](), sets.New[string](), sets.New[string]()
+	total := 0
 	for _, node := range nodes {
 		if !class.Has(node) {
 			continue
 		}
 		total++
 		for _, other := range others {
-			if other.Has(node) {
+			counts := other.CountNodes([]*corev1.Node{node})
+			if counts.Matching > 0 {
 				reservers.Insert(other.Name())
 				reserved.Insert(node.Name)
+			}
+			if counts.Untainted > 0 {
+				untainted.Insert(node.Name)
 			}
 		}
 	}
@@ -213,5 +220,5 @@ func findReservation(class *affinityclass.Class, exclusive []*affinityclass.Clas
 	if reservers.Len() == 0 {
 		return nil
 	}
-	return &Reservation{Classes: sets.List(reservers), Nodes: reserved.Len(), All: all}
+	return &Reservation{Classes: sets.List(reservers), Nodes: reserved.Len(), All: all, Untainted: untainted.Len()}
 }

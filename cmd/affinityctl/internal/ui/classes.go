@@ -85,7 +85,7 @@ func fillClass(req *viewRequest, q query) (any, error) {
 	}
 	for _, h := range found.ByHand {
 		if !listed.Has(h.Object) {
-			add("selects its nodes by hand", scan.ClassUser{Object: h.Object, Readable: h.Object})
+			add("selects its nodes by hand", scan.ClassUser{Object: h.Object, Readable: h.Readable})
 		}
 	}
 	v.Users, v.pages = paginate(req, v.Users)

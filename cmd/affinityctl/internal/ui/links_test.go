@@ -33,7 +33,7 @@ const untidy = `{apiVersion: apps/v1, kind: Deployment, metadata: {name: typo, n
 {apiVersion: v1, kind: Pod, metadata: {name: orphan, namespace: shop}, spec: {nodeName: deleted, containers: [{name: main, image: a}]}, status: {phase: Running}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: left, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: gone, uid: g, controller: true}]},
-  spec: {nodeName: general-1, containers: [{name: main, image: a}]}, status: {phase: Running}}
+  spec: {nodeName: general-1, nodeSelector: {pool: general}, containers: [{name: main, image: a}]}, status: {phase: Running}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: strays, namespace: shop, annotations: {affinity.cozystack.io/class: general}},
   spec: {nodeName: spare-1, containers: [{name: main, image: a}]}, status: {phase: Running}}`

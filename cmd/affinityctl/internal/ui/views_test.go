@@ -3,6 +3,7 @@ package ui
 import (
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -144,5 +145,24 @@ func TestNamespacesOf(t *testing.T) {
 	user := &authenticationv1.UserInfo{Username: "system:serviceaccount:shop:ci", Groups: []string{"system:authenticated", "ops-admin", "tenant-a-b-view", "tenant-a-super-admin", "tenant-a"}}
 	if got, want := namespacesOf(user), []string{"shop", "tenant-a", "tenant-a-b"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestHeadline_IsNoBetterThanItsPage(t *testing.T) {
+	for _, tt := range []struct{ dir, target, want string }{
+		{"status/new-claim-on-new-node", "/applications/shop/statefulset/orders", "warned"},
+		{"status/new-claim-on-new-node", "/", "warned"},
+		{"status/advises-tolerating-startup-taint", "/", "warned"},
+		{"status/one-adopt-command", "/applications/shop/pod/app", ""},
+		{"status/queued-deployment-on-tainted-flavor", "/applications/shop/deployment/serve", "warned"},
+	} {
+		snapshots, err := filepath.Glob("../cases/testdata/" + tt.dir + "/*.yaml")
+		if err != nil || len(snapshots) != 1 {
+			t.Fatalf("%s has the snapshots %q: %v", tt.dir, snapshots, err)
+		}
+		handler := New(Config{Backend: fileBackend(snapshots[0]), Static: true, Token: token, LogError: func(string) {}})
+		if page := call(handler, http.MethodGet, tt.target, "", nil).Body.String(); !strings.Contains(page, `class="headline `+tt.want+`"`) {
+			t.Errorf("%s of %s: want the colour %q: %s", tt.target, tt.dir, tt.want, regexp.MustCompile(`class="headline.*`).FindString(page))
+		}
 	}
 }

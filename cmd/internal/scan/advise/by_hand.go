@@ -25,6 +25,8 @@ type ByHand struct {
 	Class  string           `json:"class"`
 	// NamesClass is true if it names the class, and repeats its constraints. Otherwise it names no class.
 	NamesClass bool `json:"namesClass"`
+	// Readable is the object to pass to "affinityctl why".
+	Readable inventory.Object `json:"-"`
 
 	class  *affinityclass.Class
 	source *admit.Item // the template or Pod that has the constraints

@@ -18,10 +18,10 @@ const layoutFaults = `(() => {
 
 	if (document.documentElement.scrollWidth > document.documentElement.clientWidth) add("wider than the screen", document.body);
 
-	// Only a graph and the table of a preview may scroll sideways.
+	// Only the table of a preview may scroll sideways.
 	for (const element of all("#live *")) {
 		const scrolls = getComputedStyle(element).overflowX === "auto" && element.scrollWidth > element.clientWidth;
-		if (scrolls && !element.querySelector(".graph, .matrix")) add("cut", element);
+		if (scrolls && !element.querySelector(".matrix")) add("cut", element);
 	}
 
 	for (const list of all("* + .feed")) {
@@ -43,6 +43,9 @@ const layoutFaults = `(() => {
 				if (range.getClientRects().length > 1) add(word[0] + " is on two lines", cell);
 			}
 		}
+	}
+	for (const label of document.querySelectorAll(".legend span:not(:empty)")) {
+		if (label.offsetHeight > label.offsetWidth) add("a label is a column", label);
 	}
 	return faults;
 })()`

@@ -106,3 +106,24 @@ func TestWorkload_StaysOpenWhenAReleaseAdoptsIt(t *testing.T) {
 	shell(t, cp, "kubectl delete deployment notebook -n analytics")
 	awaitBanner(t, tab, "deployment.apps/notebook was deleted.")
 }
+
+// The test calls the page's own update with edited content.
+func TestLiveUpdates_ChangeWhatHasTheFocusInPlace(t *testing.T) {
+	tab := openTab(t, screens[0])
+	base := logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
+	for _, tt := range []struct{ path, focus, old, updated string }{
+		{"/", "[data-copy]", "is missing 2 Pods", "is missing 1 Pod"},
+		{"/", `article:last-child .node-tiles a`, "cpu 88%", "cpu 99%"},
+		{"/preview?object=deployment/postgres&namespace=tenant-acme", ".drawing", `row"><a`, `row">edited <a`},
+	} {
+		do(t, tab, chromedp.Navigate(base+tt.path))
+		got := evaluate[string](t, tab, fmt.Sprintf(`((focused, old, updated) => {
+			focused.focus();
+			updateView(parse(view.innerHTML.replaceAll(old, updated)));
+			return [document.activeElement === focused, view.innerHTML.includes(updated), view.innerHTML.includes(old)].join();
+		})(document.querySelector(%q), %q, %q)`, tt.focus, tt.old, tt.updated))
+		if got != "true,true,false" {
+			t.Errorf("%s, with the focus on %s: it is kept, the new text is shown, the old text is shown: %s", tt.path, tt.focus, got)
+		}
+	}
+}

@@ -65,7 +65,7 @@ func (c *Detail) Fields() []Field {
 			return Field{Name: name, Text: unknown}
 		}
 		f := Field{Name: name, Text: countAndList(names)}
-		if len(names) > 0 && !strings.Contains(f.Text, strings.Join(names, ", ")) {
+		if whole := fmt.Sprintf("%d (%s)", len(names), strings.Join(names, ", ")); len(names) > 0 && f.Text != whole {
 			f.All = names
 		}
 		return f

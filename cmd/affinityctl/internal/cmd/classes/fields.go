@@ -36,11 +36,6 @@ func optionalFields(c *describe.Class) []Field {
 		}
 	}
 
-	var inside string
-	if others := c.ReservedByOthers; others != nil && others.All {
-		inside = "its nodes are reserved by " + nameClasses(others.Classes) + ", so a namespace needs access to that pool too"
-	}
-
 	var notReady string
 	if counts.Matching > 0 && counts.Ready == 0 { // a class without nodes may be a pool that has scaled to zero
 		notReady = "each of its nodes is cordoned or not ready"
@@ -65,12 +60,29 @@ func optionalFields(c *describe.Class) []Field {
 	return withoutEmpty([]Field{
 		{Name: "Invalid", Text: c.Invalid, IsFault: true},
 		{Name: "Reserved", Text: reserved, IsFault: counts.Untainted > 0},
-		{Name: "Inside", Text: inside},
+		describeEnclosingPools(c.ReservedByOthers),
 		{Name: "Not ready", Text: notReady, IsFault: true},
 		{Name: "Prefers", Text: strings.Join(preferred, ", ")},
 		{Name: "Spreads", Text: strings.Join(spread, ", ")},
 		{Name: "Preferred", Text: preferredBy},
 	})
+}
+
+// describeEnclosingPools returns a field without a Text unless other classes reserve all nodes of a class.
+func describeEnclosingPools(others *describe.Reservation) Field {
+	if others == nil || !others.All {
+		return Field{}
+	}
+
+	pool := "that pool"
+	if len(others.Classes) > 1 {
+		pool = "one of those pools"
+	}
+	text := "its nodes are reserved by " + nameClasses(others.Classes) + ", so a namespace needs access to " + pool + " too"
+	if others.Untainted > 0 {
+		text += "; a taint is missing on " + output.Plural(others.Untainted, "node") + ", which others can still use"
+	}
+	return Field{Name: "Inside", Text: text, IsFault: others.Untainted > 0}
 }
 
 func withoutEmpty(fields []Field) []Field {

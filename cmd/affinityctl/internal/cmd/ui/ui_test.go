@@ -200,4 +200,7 @@ func TestUI_ShowsPreferredDefault(t *testing.T) {
 			t.Errorf("%s lacks %q: %s", path, want, page)
 		}
 	}
+	if page := fetchView(t, at, "/classes/general"); strings.Count(page, "/statefulset.apps/db") != 1 {
+		t.Errorf("want one row for a workload of which only some Pods require the class: %s", page)
+	}
 }

@@ -15,14 +15,21 @@ view.addEventListener("toggle", showScrollHints, {capture: true}); // an open de
 
 const parse = html => new DOMParser().parseFromString(html, "text/html").body;
 
+// labelOf returns what distinguishes an item from its neighbours. It leaves out counts, such as "2 Pods need".
+const labelOf = item => {
+  const title = item.querySelector("th, h3, .heading");
+  const link = item.matches("a") ? item : item.querySelector("a[href]");
+  if (link && !title) return link.getAttribute("href");
+  return (title ?? item.firstChild)?.textContent.replace(/(^|\s)\d+( \S+){1,2}/g, "");
+};
+
 // identifyItems gives a row, an entry or a link the same ID in two versions of the view, wherever it has moved.
 const identifyItems = (...versions) => {
   const ids = new Map();
   for (const version of versions) {
     const seen = new Map();
     for (const item of version.querySelectorAll("tr, li, article, .member, a[href]")) {
-      const label = item.getAttribute("href") ?? (item.querySelector("th, h3, .heading") ?? item.querySelector("a") ?? item.firstChild)?.textContent;
-      const name = [item.parentElement.closest("[id^=item-]")?.id, item.tagName, label].join(" ");
+      const name = [item.parentElement.closest("[id^=item-]")?.id, item.tagName, labelOf(item)].join(" ");
       seen.set(name, (seen.get(name) ?? 0) + 1);
 
       const key = `${name} ${seen.get(name)}`;
@@ -36,7 +43,7 @@ const identifyItems = (...versions) => {
 const updateView = fresh => {
   const focused = view.contains(document.activeElement) ? document.activeElement : null;
   identifyItems(view, fresh);
-  Idiomorph.morph(view, [...fresh.childNodes], {morphStyle: "innerHTML", ignoreActiveValue: true, callbacks: {beforeAttributeUpdated: name => name !== "open"}});
+  Idiomorph.morph(view, [...fresh.childNodes], {morphStyle: "innerHTML", callbacks: {beforeAttributeUpdated: name => name !== "open" && name !== "value"}});
   showScrollHints();
 
   // A link is replaced if the heading of its entry has changed.
@@ -158,7 +165,8 @@ const startListening = () => {
 
 // retry repeats the request of a page that shows an error, until the error has passed.
 const retry = async () => {
-  const text = document.hidden ? "" : await fetch(location.href, {headers: {Accept: "text/html"}}).then(response => response.text()).catch(() => "");
+  const text = document.hidden ? "" : await fetch(location.href, {headers: {Accept: "text/html"}, signal: AbortSignal.timeout(silenceMillis)})
+    .then(response => response.text()).catch(() => "");
   const page = parse(text), fresh = page.querySelector("#live");
   if (!fresh) return setTimeout(retry, retryMillis);
 
