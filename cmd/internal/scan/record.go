@@ -83,7 +83,7 @@ type WorkloadRecord struct {
 
 // Readable returns the object by which a command can look the workload up. That is the workload itself, or one of its
 // Pods or templates if it could not be read or has no namespace. It is zero if there is no such object.
-func (w *WorkloadRecord) Readable() inventory.Object { return readableObject(w.workload) }
+func (r *WorkloadRecord) Readable() inventory.Object { return readableObject(r.workload) }
 
 func readableObject(w *admit.Workload) inventory.Object {
 	switch {
