@@ -149,7 +149,7 @@ func (c *Detail) Text(width int) string {
 	for i, section := range c.Sections() {
 		table := output.Listing{Header: section.Header, Rows: section.Rows}
 		if i == 0 && len(c.ByHand) > 0 { // the web UI has links instead
-			table.Summary = "For the edit that makes one follow the class, run affinityctl why WORKLOAD -n NAMESPACE."
+			table.Summary = "For the edit that makes one follow the class, run affinityctl why KIND/NAME -n NAMESPACE."
 		}
 		b.WriteString("\n" + output.Wrap(section.Heading, width, 0) + table.Text(width))
 	}
